@@ -9,12 +9,9 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
     with: {tier: ci}
-  draft:
+  build:
     needs: test
     runs-on: ubuntu-24.04
-    environment: release
-    permissions:
-      contents: write
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
@@ -28,7 +25,21 @@ jobs:
         run: cli/src/dist/release "-Drelease.maintainer=$MAINTAINER" "-Drelease.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "-Dimage.repository=$IMAGE"
       - name: Check that the tag matches the version
         run: ls "target/release/quorate-${GITHUB_REF_NAME#v}-chart.tgz"
-      # The key is imported after the build, so that no build plugin can read it.
+      - uses: actions/upload-artifact@v4
+        with: {name: release, path: target/release, if-no-files-found: error}
+  # A build plugin can leave a process behind, so the key and the write token go to a machine that runs none of the project's code.
+  sign:
+    needs: build
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with: {name: release, path: target/release}
+      - name: Check the files
+        working-directory: target/release
+        run: sha256sum --check --strict SHA256SUMS
       - name: Sign
         env:
           KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
@@ -38,4 +49,5 @@ jobs:
       - name: Create a draft
         env:
           GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
         run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --generate-notes target/release/*

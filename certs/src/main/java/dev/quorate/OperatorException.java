@@ -9,7 +9,7 @@ import java.util.Objects;
 ///
 /// It is created by [ErrorCode#error] where the remedy is known. The CLI prints it and exits with
 /// [Failure#exitCode()].
-public final class OperatorException extends RuntimeException {
+public class OperatorException extends RuntimeException {
     private static final String NOTHING_CHANGED = "Nothing was changed.";
 
     private final ErrorCode code;
@@ -20,7 +20,7 @@ public final class OperatorException extends RuntimeException {
     private String remedy;
     private Map<String, Object> details = Map.of();
 
-    OperatorException(
+    protected OperatorException(
             ErrorCode code,
             String problem,
             @Nullable String unchanged,

@@ -13,6 +13,7 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -72,7 +73,7 @@ public record ArchiverContext(
                         state,
                         () -> {},
                         settings,
-                        clock,
+                        Clock.of(clock),
                         WriterId.ofThisProcess()));
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.tests.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -178,7 +179,8 @@ class HashKvVerificationIT {
                 catalog.gaps(),
                 catalog.unusable(),
                 List.of(),
-                false);
+                false,
+                UnreadObjects.NONE);
     }
 
     private static Segment copyWithSamples(Segment segment, List<HashKvSample> marks) {
@@ -191,6 +193,7 @@ class HashKvVerificationIT {
                 segment.events(),
                 segment.leases(),
                 segment.notBefore(),
+                segment.lastNotBefore(),
                 segment.notAfter(),
                 segment.auth(),
                 marks,

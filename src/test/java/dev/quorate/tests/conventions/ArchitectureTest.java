@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.util.Set;
@@ -107,5 +109,34 @@ class ArchitectureTest {
 
         assertThat(ChangeAnalysis.CHANGES)
                 .allSatisfy(change -> assertThat(methods).anyMatch(change.asMatchPredicate()));
+    }
+
+    /// Each row has a method that bypasses a guard, and all classes that may call it.
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ':',
+            textBlock =
+                    """
+                    # StoredInput limits each read, and tells an unreadable object from an outage.
+                    (Backup|Directory|Fenced|PastS3|S3)Store.open: StoredInput DirectoryStore FencedStore S3Store
+                    # These check the key and the name, and drop the padding.
+                    Pass.keep: DocumentScan SegmentFetcher
+                    # A message may show only a key that is in the state, or that the operator has named.
+                    VerifyingKey.fingerprint: AdoptionService BackupInfo CatalogReader CertificateService Escrow ManagerRecovery RunbookService SignedJson SigningKey Successions VerifyingKey
+                    # The resolver gives every time to TimeEvidence. The options only print it.
+                    Time.at: RestorePointResolver RestoreOptions
+                    """)
+    void onlyTheGuardsCrossABoundary(String method, String callers) {
+        var found =
+                product.stream()
+                        .flatMap(type -> type.getAccessesFromSelf().stream())
+                        .filter(access -> !(access instanceof JavaFieldAccess))
+                        .filter(access ->
+                                (access.getTargetOwner().getSimpleName() + "." + access.getName())
+                                        .matches(method))
+                        .map(access ->
+                                access.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", ""));
+
+        assertThat(found).containsOnly(callers.split(" "));
     }
 }

@@ -83,4 +83,21 @@ class ScriptsTest {
         assertThat(run("", "src/test/unexpected-skips", directory.toString()))
                 .isEqualTo(new Result(1, "a.CIT#works: too slow today\n"));
     }
+
+    @Test
+    void onlyAJobWithoutTheSourcesGetsTheSigningKey() {
+        var workflow =
+                Repository.read(
+                        Repository.current().root().resolve(".github/workflows/release.yml"));
+
+        assertThat(workflow.split("(?m)^  (?=\\w+:$)"))
+                .filteredOn(job ->
+                        job.contains("secrets.")
+                                || job.contains("environment:")
+                                || job.contains(": write"))
+                .singleElement()
+                .asString()
+                .contains("--detach-sign")
+                .doesNotContain("actions/checkout", "setup-java", "cli/src/dist");
+    }
 }

@@ -12,6 +12,7 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.S3Server;
+import dev.quorate.tests.fixture.StoredKey;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -142,11 +143,8 @@ class RecoveryProtectionIT {
         var other = new InProcessCli(directory.resolve("other"));
         var restore =
                 "restore run -c dev --latest --identity FILE --yes --local 1 --store " + store;
-        var trust =
-                run(other, restore + " --as dev")
-                        .expect(12)
-                        .err()
-                        .replaceFirst("(?s).*names the key (\\S+).*", " --trust $1");
+        run(other, restore + " --as dev").expect(12);
+        var trust = " --trust " + StoredKey.fingerprint(store.toString(), "dev");
         run(other, restore + trust + " --as dev").expectRefusal(6, "could not take backups");
         run(other, restore + trust + " --as elsewhere").expect(0);
         assertThat(SpecDiff.between(original, spec(other, "elsewhere")))

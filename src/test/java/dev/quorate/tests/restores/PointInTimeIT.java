@@ -409,6 +409,7 @@ class PointInTimeIT {
                 segment.events(),
                 segment.leases(),
                 segment.notBefore(),
+                segment.lastNotBefore(),
                 segment.notAfter(),
                 segment.auth(),
                 transform.apply(segment.samples()),

@@ -13,6 +13,7 @@ import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.S3Server;
+import dev.quorate.tests.fixture.StoredKey;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -94,7 +95,7 @@ class RestoreIT {
                         "--local",
                         "1");
         refusal.expectRefusal(12, "--trust FINGERPRINT");
-        return refusal.err().replaceFirst("(?s).*names the key (\\S+) \\(unverified.*", "$1");
+        return StoredKey.fingerprint(store, "dev");
     }
 
     @Test

@@ -256,7 +256,7 @@ class TamperedStoreIT {
         replace(manifest, signed(read(manifest)));
 
         var refusal = restore(bench.manager, "--to-snapshot", newer);
-        refusal.expectRefusal(12, "signed by the untrusted key", "--to-snapshot " + older);
+        refusal.expectRefusal(12, "signed by an untrusted key", "--to-snapshot " + older);
         assertThat(refusal.err())
                 .as("anyone who can write to the store can sign")
                 .doesNotContain("--trust");
@@ -379,7 +379,7 @@ class TamperedStoreIT {
                                 "2026-01-02T03:04:05Z")));
 
         expectReported("log/", "missing");
-        expectReported("gaps/", "not signed by the cluster's key");
+        expectReported("gaps/", "the document is signed by another key");
         assertThat(expectRestored("--latest")).isEqualTo(last);
     }
 
@@ -487,8 +487,8 @@ class TamperedStoreIT {
                         "dr status")) {
             var run = elsewhere.run((report + " -o json" + there).split(" ")).expect(3);
             assertThat(run.json().path("trust").asString()).as(report).isEqualTo("unverified");
-            assertThat(run.err()).contains(theirs + " (unverified", "--trust FINGERPRINT");
-            assertThat(run.toString()).doesNotContain("--trust " + theirs);
+            assertThat(run.err()).contains("--trust FINGERPRINT");
+            assertThat(run.toString()).doesNotContain(theirs);
             elsewhere.run((report + there + " --trust " + ours).split(" ")).expect(12);
         }
         var export = "backup export %s --to-file %s".formatted(id, file);
@@ -502,8 +502,8 @@ class TamperedStoreIT {
             var run =
                     elsewhere
                             .run((command + there).split(" "))
-                            .expectRefusal(12, theirs + " (unverified", "--trust FINGERPRINT");
-            assertThat(run.toString()).doesNotContain("--trust " + theirs);
+                            .expectRefusal(12, "--trust FINGERPRINT");
+            assertThat(run.toString()).doesNotContain(theirs);
             elsewhere.run((command + there + " --trust " + ours).split(" ")).expect(12);
         }
         assertThat(file).doesNotExist();

@@ -245,7 +245,7 @@ class BackupIT {
         quorate(otherState, with(store, "backup", "now", "-c", "dev")).expect(5);
 
         assertThat(listed.json().path("items").get(0).path("id")).isEqualTo(taken.path("id"));
-        assertThat(listed.err()).contains(key + " (unverified");
+        assertThat(listed.err()).contains("the result is unverified").doesNotContain(key);
     }
 
     @Test

@@ -501,7 +501,7 @@ class S3FaultsIT {
                     _ -> new Action.Answer(400, "InvalidRequest"));
 
             assertThat(store.find(KEY).orElseThrow().bytes()).isEqualTo(3);
-            assertThatThrownBy(() -> StoredInput.open(store, KEY, 0))
+            assertThatThrownBy(() -> StoredInput.read(store, KEY, 0, 1))
                     .isInstanceOf(UnreadableException.class);
         }
     }

@@ -215,10 +215,11 @@ final class ArchiverProgress {
         }
     }
 
-    synchronized void polled(RevisionTimestamps.Observation poll) {
+    /// @param settledAt when the poll began, by the [dev.quorate.backup.log.SettledClock]
+    synchronized void polled(RevisionTimestamps.Observation poll, Instant settledAt) {
         sincePoll = Stopwatch.start();
         clusterRevision = poll.revision();
-        changeTimes.add(poll);
+        changeTimes.add(new RevisionTimestamps.Observation(settledAt, poll.revision()));
         storeTimes.add(poll);
         currentAsOf = storeTimes.before(archivedRevision + 1).or(() -> currentAsOf);
     }

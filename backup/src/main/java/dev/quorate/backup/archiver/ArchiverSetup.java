@@ -10,11 +10,10 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.state.directory.StoredClusterState;
-
-import java.time.InstantSource;
 
 /// The dependencies of an [Archiver]. The caller closes them.
 ///
@@ -41,7 +40,7 @@ public record ArchiverSetup(
         StoredClusterState state,
         Gate gate,
         ArchiveSettings settings,
-        InstantSource clock,
+        Clock clock,
         WriterId writer) {
 
     OwnHistory own() {

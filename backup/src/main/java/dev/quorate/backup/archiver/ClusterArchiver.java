@@ -11,6 +11,7 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.WatchClient;
@@ -94,7 +95,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         cluster.state(),
                         context.gate(),
                         settings,
-                        context.clock(),
+                        Clock.of(context.clock()),
                         WriterId.ofThisProcess());
         return new ClusterArchiver(changes, new Archiver(setup, listener));
     }

@@ -3,7 +3,9 @@ package dev.quorate.backup.archiver;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.SettledClock;
 import dev.quorate.backup.log.segment.HashKvSample;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
@@ -39,6 +41,7 @@ final class ClusterSampler {
     private final ArchiveSettings settings;
     private final ArchiverProgress progress;
     private final InstantSource clock;
+    private final SettledClock settledClock;
 
     ClusterSampler(
             WatchClient changes,
@@ -48,7 +51,7 @@ final class ClusterSampler {
             PendingBase pendingBase,
             ArchiveSettings settings,
             ArchiverProgress progress,
-            InstantSource clock) {
+            Clock clock) {
         this.changes = changes;
         this.etcd = etcd;
         this.sources = sources;
@@ -57,6 +60,7 @@ final class ClusterSampler {
         this.settings = settings;
         this.progress = progress;
         this.clock = clock;
+        this.settledClock = new SettledClock(clock);
     }
 
     /// Polls the revision until interrupted.
@@ -124,9 +128,10 @@ final class ClusterSampler {
     private void pollRevision(Endpoint endpoint) throws EtcdException, InterruptedException {
         long known = progress.receivedRevision();
         var at = clock.instant();
+        var settledAt = settledClock.instant();
         long revision = changes.revision(endpoint, settings.timeout()).revision();
         if (revision >= known) {
-            progress.polled(new RevisionTimestamps.Observation(at, revision));
+            progress.polled(new RevisionTimestamps.Observation(at, revision), settledAt);
         } else if (progress.receivedRevision() >= known) {
             progress.rolledBack(
                     "the cluster is at revision %d, but revision %d was already received from it"

@@ -3,6 +3,7 @@ package dev.quorate.backup.archiver;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
@@ -71,7 +73,12 @@ public final class MergedSegmentCleaner {
 
     /// Verifies the merged segment, because its parts are the only other copy.
     private boolean intact(Entry merged) throws IOException {
-        var problem = log.inspect(merged, ScratchDirectory.at(directory));
+        Optional<String> problem;
+        try {
+            problem = log.inspect(merged, ScratchDirectory.at(directory));
+        } catch (UnreadableException _) {
+            return false;
+        }
         problem.ifPresent(text ->
                 LOG.atWarn().addKeyValue("segment", merged.key()).log("merged segment {}", text));
         return problem.isEmpty();

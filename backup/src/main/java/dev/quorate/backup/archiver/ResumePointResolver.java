@@ -26,7 +26,6 @@ import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.LogPosition;
-import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 
@@ -125,7 +124,7 @@ final class ResumePointResolver {
                 new LogPosition(lineage, last.last(), last.after()),
                 spooled.isPresent() ? recovery.beforeLast(last) : beforeLast(newest.orElseThrow()),
                 inStore,
-                last.notBefore(),
+                last.lastNotBefore(),
                 false,
                 RecordedState.of(last),
                 later);
@@ -140,14 +139,7 @@ final class ResumePointResolver {
     }
 
     private Optional<ChainHash> beforeLast(LogCatalog.Entry entry) throws IOException {
-        try {
-            return Optional.of(
-                    setup.log().beforeLast(entry, spool.activeFile().resolveSibling("newest")));
-        } catch (SegmentException damaged) {
-            // The signed footer still gives the chain position. Verification reports the
-            // corruption.
-            return Optional.empty();
-        }
+        return setup.log().beforeLast(entry, spool.activeFile().resolveSibling("newest"));
     }
 
     /// Returns the start of a new chain after the previous one could not be continued.

@@ -18,6 +18,7 @@ import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.manager.etcd.WatchStream.Change;
@@ -286,7 +287,8 @@ final class WatchConsumer {
             flushDue = Deadline.after(settings.flushEvery());
         }
         earliest = progress.changeTimes.before(active.openRevision()).orElse(earliest);
-        var notBefore = earliest.isAfter(now) ? now : earliest;
+        // After a jump back, the times stay in the wrong order, which is the record of that jump.
+        var notBefore = earliest.isAfter(now) && !Clock.wasSet(earliest, now) ? now : earliest;
         digests.endRevision(active.openRevision());
         if (digests.loaded()) {
             active.end(notBefore, now, digests.current().orElseThrow());

@@ -21,8 +21,13 @@ import java.util.stream.Collectors;
 /// @param orphans up to 1,000 data objects without a manifest, from backups that are in progress or
 ///   were interrupted
 /// @param unreadable invalid and omitted objects; see [UnusableObjects]
+/// @param unread the manifests and verification records that the store did not return
 public record Catalog(
-        String cluster, List<Backup> backups, List<Orphan> orphans, List<Unreadable> unreadable) {
+        String cluster,
+        List<Backup> backups,
+        List<Orphan> orphans,
+        List<Unreadable> unreadable,
+        UnreadObjects unread) {
     private static final int CANDIDATES_MAX = 5;
 
     public Catalog {
@@ -57,7 +62,8 @@ public record Catalog(
                 cluster,
                 backups.stream().map(Backup::assumingComplete).toList(),
                 orphans,
-                unreadable);
+                unreadable,
+                unread);
     }
 
     public Catalog without(Backup backup) {
@@ -65,7 +71,8 @@ public record Catalog(
                 cluster,
                 backups.stream().filter(other -> !other.equals(backup)).toList(),
                 orphans,
-                unreadable);
+                unreadable,
+                unread);
     }
 
     /// Returns the newest backup, usable or not. An untrusted backup is returned only if there is
@@ -110,6 +117,10 @@ public record Catalog(
         }
         if (found.size() == 1 && !text.isEmpty()) {
             return found.getFirst();
+        }
+        if (found.isEmpty()
+                && unread.backups().stream().anyMatch(id -> id.toString().startsWith(text))) {
+            throw unread.error("cannot use backup '%s'".formatted(text));
         }
         throw found.isEmpty() ? missing(text) : ambiguous(text, found);
     }

@@ -1,22 +1,17 @@
 package dev.quorate.backup.catalog;
 
-import dev.quorate.Text;
 import dev.quorate.backup.catalog.Catalog.Orphan;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
 import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
-import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
-import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,9 +32,6 @@ import java.util.stream.Stream;
 /// Memory grows only with the backups that the trusted key has signed.
 public final class CatalogReader {
 
-    /// Eight times the size of a usual manifest.
-    private static final int UNTRUSTED_BYTES_MAX = 16 << 10;
-
     private static final int UNTRUSTED_MAX = 10;
 
     /// Limits the orphans and, if no key is trusted, the backups.
@@ -56,6 +48,7 @@ public final class CatalogReader {
     private final RepositoryLayout layout;
     private final Optional<VerifyingKey> trusted;
     private final RecordIndex.Pass records;
+    private final DocumentScan documents;
 
     /// @param trusted a key that may also hold and verify the backups of its predecessors
     public CatalogReader(
@@ -70,6 +63,7 @@ public final class CatalogReader {
             Optional<VerifyingKey> trusted,
             RecordIndex index) {
         this.records = index.read(layout.snapshots(), layout.verifications());
+        this.documents = new DocumentScan(store, records, trusted);
         this.trusted = trusted;
         this.store = store;
         this.layout = layout;
@@ -91,7 +85,7 @@ public final class CatalogReader {
 
         record NoManifest(BackupFolder folder) implements Read {}
 
-        /// The manifest was deleted after it was listed.
+        /// The manifest was deleted after it was listed, or the store did not return it.
         record Gone() implements Read {}
     }
 
@@ -107,7 +101,8 @@ public final class CatalogReader {
         var unreadable = UnusableObjects.ofDocuments();
         scan(read -> {
             switch (read) {
-                case Read.Usable usable when trusts(usable.signature()) -> kept.add(usable);
+                case Read.Usable usable when documents.trusts(usable.signature()) ->
+                        kept.add(usable);
                 case Read.Usable usable -> {
                     untrusted.add(usable);
                     if (untrusted.size() > (trusted.isPresent() ? UNTRUSTED_MAX : LISTED_MAX)) {
@@ -143,11 +138,14 @@ public final class CatalogReader {
                     completed.hold().ifPresent(unreadable::add);
                 });
         records.save();
-        return new Catalog(layout.cluster(), backups, orphans, unreadable.list());
+        return new Catalog(layout.cluster(), backups, orphans, unreadable.list(), records.unread());
     }
 
     /// Returns the keys with these fingerprints that have signed a manifest.
-    public Set<VerifyingKey> signers(List<String> fingerprints) throws IOException {
+    ///
+    /// @param required whether to fail if there is none, and some manifests cannot be read
+    public Set<VerifyingKey> signers(List<String> fingerprints, boolean required)
+            throws IOException {
         var signers = new HashSet<VerifyingKey>();
         scan(read -> {
             if (read instanceof Read.Usable(_, _, SignatureStatus.Signed(var signer))
@@ -155,11 +153,10 @@ public final class CatalogReader {
                 signers.add(signer);
             }
         });
+        if (signers.isEmpty() && required) {
+            records.unread().requireNone("cannot find the signing key");
+        }
         return signers;
-    }
-
-    private boolean trusts(SignatureStatus signature) {
-        return trusted.filter(signature::isSignedBy).isPresent();
     }
 
     private void scan(Consumer<Read> visitor) throws IOException {
@@ -206,58 +203,22 @@ public final class CatalogReader {
         if (listed == null) {
             return new Read.NoManifest(found);
         }
-        var place = found.place();
-        var key = layout.manifest(place.lineage(), place.id());
+        var type =
+                new DocumentScan.Type<>(
+                        Manifest.class,
+                        manifest ->
+                                new RepositoryLayout(manifest.cluster())
+                                        .manifest(manifest.lineage(), manifest.id()));
         try {
-            var document = document(listed);
-            var json = document.json();
-            if (!trusts(json.signatureStatus()) && document.bytes() > UNTRUSTED_BYTES_MAX) {
-                throw new DocumentException(
-                        "the manifest is not signed by a trusted key, and is unusually large (%s)"
-                                .formatted(Text.size(document.bytes())));
+            var document = documents.read(listed, type);
+            if (document.isEmpty()) {
+                return new Read.Gone();
             }
-            var manifest = json.as(Manifest.class);
-            if (!manifest.cluster().equals(layout.cluster())
-                    || !manifest.lineage().equals(place.lineage())
-                    || !manifest.id().equals(place.id())) {
-                throw new DocumentException(
-                        "stored under the wrong name: it is the manifest of backup %s of cluster %s"
-                                .formatted(manifest.id(), manifest.cluster()));
-            }
-            return new Read.Usable(found, manifest, json.signatureStatus());
+            return new Read.Usable(found, document.get().content(), document.get().signature());
         } catch (DocumentException unusable) {
-            return new Read.Unusable(new Unreadable(key, String.valueOf(unusable.getMessage())));
-        } catch (UnreadableException lost) {
-            return new Read.Unusable(new Unreadable(key, "cannot be read: " + lost.getMessage()));
-        } catch (NoSuchFileException deleted) {
-            return new Read.Gone();
+            return new Read.Unusable(
+                    new Unreadable(listed.key(), String.valueOf(unusable.getMessage())));
         }
-    }
-
-    private record Document(SignedJson json, int bytes) {}
-
-    /// Reads a document from the index if a copy with a valid signature is there.
-    private Document document(StoredObject listed) throws IOException {
-        var copy = records.find(listed);
-        if (copy.isPresent()) {
-            try {
-                var document = parse(listed, copy.get());
-                if (document.json().signatureStatus() instanceof SignatureStatus.Signed) {
-                    return document;
-                }
-            } catch (DocumentException damaged) {
-                // The store decides.
-            }
-        }
-        return parse(listed, SmallObject.read(store, listed.key()));
-    }
-
-    private Document parse(StoredObject listed, byte[] bytes) throws DocumentException {
-        var json = SignedJson.read(bytes);
-        if (trusts(json.signatureStatus())) {
-            records.keep(listed, bytes);
-        }
-        return new Document(json, bytes.length);
     }
 
     private Completed complete(Read.Usable read, Map<String, VerificationRecordNames> names)
@@ -329,20 +290,18 @@ public final class CatalogReader {
     private Optional<VerificationRecord> verification(
             StoredObject listed, Manifest manifest, SignatureStatus signatureStatus)
             throws IOException {
+        if (!(signatureStatus instanceof SignatureStatus.Signed(var signer))) {
+            return Optional.empty();
+        }
         try {
-            var json = document(listed).json();
-            if (!(signatureStatus instanceof SignatureStatus.Signed(var signer)
-                    && json.signatureStatus().isSignedBy(signer))) {
-                return Optional.empty();
-            }
-            var verification = json.as(VerificationRecord.class);
-            return verification.id().equals(manifest.id())
-                            && verification.lineage().equals(manifest.lineage())
-                            && verification.stored().equals(manifest.stored())
-                            && layout.verification(verification).equals(listed.key())
-                    ? Optional.of(verification)
-                    : Optional.empty();
-        } catch (DocumentException | UnreadableException | NoSuchFileException unusable) {
+            return documents
+                    .read(
+                            listed,
+                            new DocumentScan.Type<>(VerificationRecord.class, layout::verification))
+                    .filter(document -> document.signature().isSignedBy(signer))
+                    .map(DocumentScan.Document::content)
+                    .filter(verification -> verification.stored().equals(manifest.stored()));
+        } catch (DocumentException unusable) {
             return Optional.empty();
         }
     }

@@ -3,16 +3,12 @@ package dev.quorate.backup.catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.Incarnations;
 
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -29,57 +25,62 @@ public final class Lineages {
     private final List<LineageManifest> manifests;
     private final List<BranchChoice> choices;
     private final List<Unreadable> untrusted;
+    private final UnreadObjects unread;
 
     private Lineages(
             List<LineageManifest> manifests,
             List<BranchChoice> choices,
-            List<Unreadable> untrusted) {
+            List<Unreadable> untrusted,
+            UnreadObjects unread) {
         this.manifests = manifests;
         this.choices = choices;
         this.untrusted = untrusted;
+        this.unread = unread;
     }
 
     /// @param trusted the key that must have signed a lineage manifest
-    public static Lineages read(BackupStore store, RepositoryLayout layout, VerifyingKey trusted)
+    /// @param index provides the records that the store does not return
+    public static Lineages read(
+            BackupStore store, RepositoryLayout layout, VerifyingKey trusted, RecordIndex index)
             throws IOException {
         var manifests = new ArrayList<LineageManifest>();
         var choices = new ArrayList<BranchChoice>();
         var untrusted = UnusableObjects.ofDocuments();
+        var records = index.read(layout.lineages());
+        var scan = new DocumentScan(store, records, Optional.of(trusted));
+        var choiceType = new DocumentScan.Type<>(BranchChoice.class, layout::choice);
+        var manifestType =
+                new DocumentScan.Type<>(
+                        LineageManifest.class, manifest -> layout.lineage(manifest.lineage()));
         try (var objects = store.list(layout.lineages())) {
-            for (var key : (Iterable<ObjectKey>) objects.map(StoredObject::key)::iterator) {
+            for (var listed : (Iterable<StoredObject>) objects::iterator) {
                 try {
-                    var json = SignedJson.readTrusted(store, key, trusted);
-                    if (layout.isChoice(key)) {
-                        var choice = json.as(BranchChoice.class);
-                        requireName(layout.choice(choice), key);
-                        choices.add(choice);
+                    if (layout.isChoice(listed.key())) {
+                        scan.requireTrusted(scan.readFromStore(listed, choiceType))
+                                .ifPresent(choices::add);
                     } else {
-                        var manifest = json.as(LineageManifest.class);
-                        requireName(layout.lineage(manifest.lineage()), key);
-                        manifests.add(manifest);
+                        scan.requireTrusted(scan.readFromStore(listed, manifestType))
+                                .ifPresent(manifests::add);
                     }
-                } catch (UnreadableException lost) {
-                    untrusted.add(new Unreadable(key, "cannot be read: " + lost.getMessage()));
                 } catch (DocumentException unusable) {
-                    untrusted.add(new Unreadable(key, String.valueOf(unusable.getMessage())));
-                } catch (NoSuchFileException deleted) {
-                    // Deleted after it was listed.
+                    untrusted.add(
+                            new Unreadable(listed.key(), String.valueOf(unusable.getMessage())));
                 }
             }
         }
+        records.save();
         choices.sort(Comparator.comparingLong(BranchChoice::sequence));
-        return new Lineages(manifests, choices, untrusted.list());
-    }
-
-    private static void requireName(ObjectKey expected, ObjectKey found) throws DocumentException {
-        if (!expected.equals(found)) {
-            throw new DocumentException("stored under the wrong name");
-        }
+        return new Lineages(manifests, choices, untrusted.list(), records.unread());
     }
 
     /// Returns the untrusted or invalid objects among the lineage manifests.
     public List<Unreadable> untrusted() {
         return List.copyOf(untrusted);
+    }
+
+    /// Returns the records that the store did not return.
+    public UnreadObjects unread() {
+        return unread;
     }
 
     /// Returns all trusted lineage manifests.

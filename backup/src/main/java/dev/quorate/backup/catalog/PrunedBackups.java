@@ -4,6 +4,7 @@ import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -39,7 +40,8 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
         return id.revision() <= revision && !id.takenAt().isAfter(takenAt);
     }
 
-    /// Treats an invalid or untrusted record as missing.
+    /// Treats an invalid, untrusted or unreadable record as missing. At worst, old backups are
+    /// copied again.
     public static PrunedBackups read(
             BackupStore store, RepositoryLayout layout, LineageId lineage, VerifyingKey trusted)
             throws IOException {
@@ -54,7 +56,7 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
                                     .flatMap(id -> BackupId.parse(id).stream())
                                     .collect(Collectors.toSet()))
                     : NONE;
-        } catch (NoSuchFileException | DocumentException none) {
+        } catch (NoSuchFileException | DocumentException | UnreadableException none) {
             return NONE;
         }
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import com.google.common.primitives.Bytes;
 
 import dev.quorate.OperatorException;
+import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
@@ -30,11 +31,12 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
-/// Keeps copies of a repository's immutable records (manifests, verification records and segment
-/// footers), so that a catalog costs only its listings. The copies are in a local file, and in the
-/// signed object `index` for machines that lack this file.
+/// Keeps copies of a repository's immutable records (documents and segment footers), so that a
+/// catalog costs only its listings. The copies are in a local file, and in the signed object
+/// `index` for machines that lack this file.
 ///
 /// The index is never trusted more than the store. A copy is used only while the listing shows its
 /// object with the same size and modification time, and readers check its signature as if it came
@@ -46,6 +48,8 @@ public final class RecordIndex {
     /// Ten times the index of a busy cluster with the default retention.
     private static final int BYTES_MAX = 16 << 20;
 
+    private static final int ENTRY_HEAD_BYTES_MAX =
+            Short.BYTES + ObjectKey.LENGTH_MAX + 2 * Long.BYTES + Integer.BYTES;
     private static final int SIGNATURE_BYTES = 64;
     private static final byte[] MAGIC = "QUORIDX1".getBytes(US_ASCII);
 
@@ -100,10 +104,18 @@ public final class RecordIndex {
         private final Map<Version, byte[]> saved = load();
         private final Map<Version, byte[]> known = new HashMap<>(saved);
         private final Map<ObjectKey, Map.Entry<Version, byte[]>> kept = new HashMap<>();
-        private int missesUntilDownload = saved.isEmpty() ? 1 : MISSING_MAX;
+        private final Map<String, Version> savedVersions = new HashMap<>();
+        private final UnreadObjects.Collector unread = new UnreadObjects.Collector();
+        private int missesUntilDownload = 1;
 
         private Pass(List<String> folders) {
             this.folders = folders;
+            for (var version : saved.keySet()) {
+                savedVersions.put(version.key(), version);
+                if (!version.key().startsWith(layout.lineages())) {
+                    missesUntilDownload = MISSING_MAX;
+                }
+            }
         }
 
         /// Returns the copy of a listed object's record. The caller checks its signature.
@@ -115,7 +127,36 @@ public final class RecordIndex {
             return Optional.ofNullable(known.get(version));
         }
 
-        /// Keeps a record that the trusted key has signed.
+        /// Like [#find], but always tries the stored index, because there is no other source.
+        public synchronized Optional<byte[]> findUnreadable(StoredObject listed)
+                throws IOException {
+            missesUntilDownload = Math.min(missesUntilDownload, 1);
+            return find(listed);
+        }
+
+        /// Records that neither the store nor the index has returned an object.
+        ///
+        /// @throws DocumentException if the listing shows that a known record was overwritten, as
+        ///   ransomware does with an encryption key of its own
+        public synchronized void addUnread(StoredObject listed, UnreadableException failure)
+                throws DocumentException {
+            var earlier = savedVersions.get(listed.key().text());
+            if (earlier != null && !earlier.equals(Version.of(listed))) {
+                // The old copy is the evidence for the next scan.
+                kept.put(
+                        listed.key(),
+                        Map.entry(earlier, Objects.requireNonNull(saved.get(earlier))));
+                throw new DocumentException(
+                        "was overwritten, and now Quorate " + failure.problem());
+            }
+            unread.add(failure);
+        }
+
+        public UnreadObjects unread() {
+            return unread.result();
+        }
+
+        /// Keeps a record that the trusted key has signed for this name, without any padding.
         public synchronized void keep(StoredObject listed, byte[] record) {
             if (signer.isPresent()) {
                 kept.put(listed.key(), Map.entry(Version.of(listed), record));
@@ -130,8 +171,10 @@ public final class RecordIndex {
         public synchronized void save() throws IOException {
             known.keySet().removeIf(at -> folders.stream().anyMatch(at.key()::startsWith));
             kept.values().forEach(record -> known.put(record.getKey(), record.getValue()));
-            // Arrays are compared by identity, so a record that was fetched again is a change.
-            if (!known.equals(saved)) {
+            if (known.size() != saved.size()
+                    || known.entrySet().stream()
+                            .anyMatch(
+                                    at -> !Arrays.equals(at.getValue(), saved.get(at.getKey())))) {
                 write(known);
             }
         }
@@ -175,9 +218,7 @@ public final class RecordIndex {
                     >= MISSING_MAX) {
                 var content = encode(records);
                 var signed = Bytes.concat(key.sign(message(content)), content);
-                if (content.length <= BYTES_MAX) {
-                    store.put(layout.index(), ObjectSource.of(signed), PutCondition.ALWAYS);
-                }
+                store.put(layout.index(), ObjectSource.of(signed), PutCondition.ALWAYS);
             }
         } catch (IOException | OperatorException refused) {
             // The next backup tries again.
@@ -188,7 +229,7 @@ public final class RecordIndex {
         if (signer.isEmpty()) {
             return Map.of();
         }
-        try (var in = StoredInput.open(store, layout.index(), 0)) {
+        try (var in = StoredInput.open(store, layout.index(), SIGNATURE_BYTES + BYTES_MAX)) {
             var signature = in.readNBytes(SIGNATURE_BYTES);
             var content = in.readNBytes(BYTES_MAX);
             var message = message(content);
@@ -207,7 +248,12 @@ public final class RecordIndex {
 
     private Map<Version, byte[]> load() {
         try {
-            return decode(file.isPresent() ? Files.readAllBytes(file.get()) : unsaved);
+            if (file.isEmpty()) {
+                return decode(unsaved);
+            }
+            return Files.size(file.get()) > BYTES_MAX
+                    ? Map.of()
+                    : decode(Files.readAllBytes(file.get()));
         } catch (IOException missing) {
             return Map.of();
         }
@@ -218,6 +264,10 @@ public final class RecordIndex {
         var out = new DataOutputStream(bytes);
         out.write(MAGIC);
         for (var record : records.entrySet()) {
+            if (out.size() + ENTRY_HEAD_BYTES_MAX + record.getValue().length > BYTES_MAX) {
+                // The other records are fetched from the store.
+                break;
+            }
             out.writeUTF(record.getKey().key());
             out.writeLong(record.getKey().bytes());
             out.writeLong(record.getKey().modified());

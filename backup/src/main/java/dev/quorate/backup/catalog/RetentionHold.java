@@ -4,7 +4,6 @@ import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -31,7 +30,7 @@ public record RetentionHold(boolean effective, Optional<String> problem) {
     public static RetentionHold read(
             BackupStore store, ObjectKey key, BackupId id, VerifyingKey owner) throws IOException {
         try {
-            var json = SignedJson.read(SmallObject.read(store, key));
+            var json = SignedJson.read(store, key);
             var untrusted = json.signatureStatus().problem("the hold", owner);
             if (untrusted.isPresent()) {
                 return json.signatureStatus() instanceof SignatureStatus.Signed
@@ -47,7 +46,9 @@ public record RetentionHold(boolean effective, Optional<String> problem) {
                                     .formatted(held));
         } catch (NoSuchFileException released) {
             return NONE;
-        } catch (DocumentException | UnreadableException damaged) {
+        } catch (UnreadableException mayBeReal) {
+            return new RetentionHold(true, Optional.empty());
+        } catch (DocumentException damaged) {
             return invalidButEffective("cannot be read: " + damaged.getMessage());
         }
     }

@@ -4,7 +4,6 @@ import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -20,7 +19,12 @@ import java.util.Optional;
 /// can indicate that another party writes to the store.
 ///
 /// @param trusted the key that must have signed each record
-public record UntrustedRecords(BackupStore store, RepositoryLayout layout, VerifyingKey trusted) {
+/// @param unread receives the records that the store does not return
+public record UntrustedRecords(
+        BackupStore store,
+        RepositoryLayout layout,
+        VerifyingKey trusted,
+        UnreadObjects.Collector unread) {
     /// @param folder the prefix of all verification records, or a prefix within it
     public List<Unreadable> in(String folder) throws IOException {
         var untrusted = UnusableObjects.ofDocuments();
@@ -44,14 +48,17 @@ public record UntrustedRecords(BackupStore store, RepositoryLayout layout, Verif
 
     private Optional<String> problem(ObjectKey key) throws IOException {
         try {
-            var json = SignedJson.read(SmallObject.read(store, key));
+            var json = SignedJson.read(store, key);
             var signatureProblem = json.signatureStatus().problem("the record", trusted);
             return signatureProblem.isPresent()
                             || key.text().startsWith(layout.controlPlaneFiles())
                             || matchesName(key, json)
                     ? signatureProblem
                     : Optional.of("validly signed, but stored under the wrong name");
-        } catch (NoSuchFileException | UnreadableException removedOrInColdStorage) {
+        } catch (UnreadableException failure) {
+            unread.add(failure);
+            return Optional.empty();
+        } catch (NoSuchFileException removed) {
             return Optional.empty();
         } catch (DocumentException damaged) {
             return Optional.of("cannot be read: " + damaged.getMessage());

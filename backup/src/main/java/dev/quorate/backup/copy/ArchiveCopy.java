@@ -1,15 +1,15 @@
 package dev.quorate.backup.copy;
 
-import com.google.common.io.ByteStreams;
-
 import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RepositoryLayout.SegmentLocation;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.StoredInput;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.log.segment.SegmentFile;
@@ -60,7 +60,13 @@ final class ArchiveCopy {
 
     void run() throws IOException, InterruptedException {
         for (var key : pass.keys(layout.gaps())) {
-            var stored = pass.inTarget(new ObjectKey(key));
+            Optional<CopyPass.Document> stored;
+            try {
+                stored = pass.inTarget(new ObjectKey(key));
+            } catch (UnreadableException _) {
+                // At worst, pruned segments are copied again.
+                continue;
+            }
             if (stored.isPresent()
                     && Gap.RETENTION.equals(stored.get().json().fields().get("reason"))) {
                 var gap = stored.get().as(Gap.class);
@@ -100,7 +106,12 @@ final class ArchiveCopy {
     /// Returns whether two sides of a fork may both have written some of these revisions.
     private boolean contested(SegmentLocation place) throws IOException {
         if (lineages == null) {
-            lineages = Lineages.read(pass.target, layout, pass.trusted);
+            lineages =
+                    Lineages.read(
+                            pass.target,
+                            layout,
+                            pass.trusted,
+                            RecordIndex.none(pass.target, layout));
         }
         return lineages.successors(place.lineage()).stream()
                 .filter(next -> place.name().last() > next.origin().orElseThrow().revision())
@@ -130,7 +141,17 @@ final class ArchiveCopy {
     }
 
     private void gap(ObjectKey key) throws IOException, InterruptedException {
-        var document = pass.read(key);
+        CopyPass.Document document;
+        try {
+            document = pass.read(key);
+        } catch (UnreadableException failure) {
+            // Records of retention start at revision 1 and are never copied, so they would be
+            // reported forever.
+            if (failure.cold() && key.text().contains("/%020d-".formatted(1))) {
+                return;
+            }
+            throw failure;
+        }
         var gap = document.as(Gap.class);
         CopyPass.requireName(layout.gap(gap).equals(key));
         if (gap.reason().equals(Gap.RETENTION)) {
@@ -173,8 +194,8 @@ final class ArchiveCopy {
         }
         var file = context.scratch().newFile();
         try {
-            try (var in = StoredInput.open(pass.source, object.key(), 0)) {
-                Files.copy(ByteStreams.limit(in, segment.objectBytes() + 1), file);
+            try (var in = StoredInput.open(pass.source, object.key(), segment.objectBytes())) {
+                Files.copy(in, file);
             }
             var _ = SegmentFile.open(file, place.lineage(), place.name(), pass.trusted);
             ContentDigest digest;
@@ -250,7 +271,7 @@ final class ArchiveCopy {
                         context.clock().instant());
         if (!pass.has(layout.gap(gap))) {
             var bytes = SignedJson.write(gap, context.signer().get());
-            pass.write(layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes), bytes));
+            pass.write(layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes)));
         }
     }
 
@@ -260,7 +281,7 @@ final class ArchiveCopy {
             return found.isEmpty()
                     ? Optional.empty()
                     : Optional.of(footer(pass.target, found.get(), place));
-        } catch (SegmentException invalid) {
+        } catch (SegmentException | UnreadableException unusable) {
             return Optional.empty();
         }
     }
@@ -269,11 +290,12 @@ final class ArchiveCopy {
     private Segment footer(BackupStore store, StoredObject object, SegmentLocation place)
             throws IOException {
         long from = Math.max(0, object.bytes() - SegmentFormat.FOOTER_BYTES_MAX);
-        try (var in = StoredInput.open(store, object.key(), from)) {
-            var segment = SegmentFooter.decode(in.readNBytes(SegmentFormat.FOOTER_BYTES_MAX));
-            SegmentFile.requireSigner(segment, pass.trusted);
-            SegmentFile.requireName(segment, object.bytes(), place.lineage(), place.name());
-            return segment;
-        }
+        var segment =
+                SegmentFooter.decode(
+                        StoredInput.read(
+                                store, object.key(), from, SegmentFormat.FOOTER_BYTES_MAX));
+        SegmentFile.requireSigner(segment, pass.trusted);
+        SegmentFile.requireName(segment, object.bytes(), place.lineage(), place.name());
+        return segment;
     }
 }

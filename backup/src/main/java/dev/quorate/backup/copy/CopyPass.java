@@ -8,8 +8,7 @@ import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.DigestingInput;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
-import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.store.BackupStore;
@@ -23,6 +22,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -62,9 +62,7 @@ final class CopyPass {
     }
 
     /// A document with a trusted signature.
-    ///
-    /// @param bytes its canonical form, which has no room for padding
-    record Document(SignedJson json, byte[] bytes) {
+    record Document(SignedJson json) {
         <T extends Record> T as(Class<T> type) throws DocumentException {
             return json.as(type);
         }
@@ -138,14 +136,18 @@ final class CopyPass {
             step.run(object);
         } catch (NoSuchFileException _) {
             // It was pruned or merged after it was listed.
-        } catch (DocumentException | SegmentException | UnreadableException invalid) {
+        } catch (UnreadableException failure) {
+            // An old object that both stores have was copied long ago.
+            if (!failure.cold() || !has(object.key())) {
+                reject(Text.shortened(failure.problem(), EXAMPLE_LENGTH_MAX));
+            }
+        } catch (DocumentException | SegmentException invalid) {
             var problem =
                     Text.shortened(
                             Text.printable(object.key() + ": " + invalid.getMessage()),
                             EXAMPLE_LENGTH_MAX);
             reject(problem);
-            if (!(invalid instanceof UnreadableException)
-                    && context.rejected().size() < REMEMBERED_MAX) {
+            if (context.rejected().size() < REMEMBERED_MAX) {
                 context.rejected().put(object, problem);
             }
         }
@@ -164,13 +166,7 @@ final class CopyPass {
     }
 
     private Document read(BackupStore store, ObjectKey key) throws IOException {
-        var content = SmallObject.read(store, key);
-        var json = SignedJson.read(content);
-        var problem = json.signatureStatus().problem("the document", trusted);
-        if (problem.isPresent()) {
-            throw new DocumentException(problem.get());
-        }
-        return new Document(json, SignedJson.canonical(content));
+        return new Document(SignedJson.readTrusted(store, key, trusted));
     }
 
     /// Reads a document of the target. Returns empty if it is missing, invalid or untrusted.
@@ -182,6 +178,18 @@ final class CopyPass {
         }
     }
 
+    /// Returns whether a signed time is later than the upload of a target's document that is in
+    /// cold storage now.
+    ///
+    /// @throws UnreadableException the failure, if it has another cause
+    boolean isNewerThanCold(Instant signed, ObjectKey key, UnreadableException failure)
+            throws IOException {
+        if (!failure.cold()) {
+            throw failure;
+        }
+        return target.find(key).filter(stored -> !signed.isAfter(stored.modified())).isEmpty();
+    }
+
     /// Checks that an object has the name that its signed content determines. Otherwise one
     /// authentic object could be copied under any number of names.
     static void requireName(boolean matches) throws DocumentException {
@@ -191,8 +199,9 @@ final class CopyPass {
     }
 
     void write(ObjectKey key, Document document) throws IOException, InterruptedException {
-        var digest = ContentDigest.of(new ByteArrayInputStream(document.bytes()));
-        write(key, digest, new ByteArrayInputStream(document.bytes()));
+        var bytes = document.json().canonical();
+        var digest = ContentDigest.of(new ByteArrayInputStream(bytes));
+        write(key, digest, new ByteArrayInputStream(bytes));
     }
 
     /// Stores content only if it has the expected digest, and reads it back.
@@ -226,8 +235,8 @@ final class CopyPass {
 
     static boolean matches(BackupStore store, ObjectKey key, ContentDigest expected)
             throws IOException {
-        try (var in = ByteStreams.limit(store.open(key, 0), expected.bytes() + 1)) {
-            return new DigestingInput(in, TransferListener.none()).drain().equals(expected);
+        try {
+            return StoredInput.digest(store, key, expected.bytes()).equals(expected);
         } catch (NoSuchFileException missing) {
             return false;
         }

@@ -19,6 +19,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow.Position;
@@ -73,7 +74,7 @@ public record RepositoryCopy(
 
     /// What one run has copied.
     ///
-    /// @param rejected the number of objects that failed verification
+    /// @param rejected the number of objects that failed verification or could not be read
     /// @param examples the first of them, each with its problem
     /// @param missing expected data that the target still lacks
     /// @param unexplainedStart whether the target has no record of why its archive starts late
@@ -160,10 +161,17 @@ public record RepositoryCopy(
         var document = pass.read(key);
         var manifest = document.as(ClusterManifest.class);
         CopyPass.requireName(manifest.cluster().equals(cluster));
-        var stored = pass.inTarget(key);
-        if (stored.isEmpty()
-                || manifest.updatedAt()
-                        .isAfter(stored.get().as(ClusterManifest.class).updatedAt())) {
+        boolean newer;
+        try {
+            var stored = pass.inTarget(key);
+            newer =
+                    stored.isEmpty()
+                            || manifest.updatedAt()
+                                    .isAfter(stored.get().as(ClusterManifest.class).updatedAt());
+        } catch (UnreadableException failure) {
+            newer = pass.isNewerThanCold(manifest.updatedAt(), key, failure);
+        }
+        if (newer) {
             pass.write(key, document);
         }
     }
@@ -175,19 +183,25 @@ public record RepositoryCopy(
         var document = pass.read(pass.layout.escrowSequence());
         var position = document.as(Position.class);
         var expected = new ContentDigest(position.sha256(), position.bytes());
-        var stored = pass.inTarget(pass.layout.escrowSequence());
-        int order =
-                stored.isEmpty()
-                        ? 1
-                        : ESCROW_ORDER.compare(position, stored.get().as(Position.class));
-        if (order < 0 || (order == 0 && CopyPass.matches(target, key, expected))) {
-            return;
+        try {
+            var stored = pass.inTarget(pass.layout.escrowSequence());
+            int order =
+                    stored.isEmpty()
+                            ? 1
+                            : ESCROW_ORDER.compare(position, stored.get().as(Position.class));
+            if (order < 0 || (order == 0 && CopyPass.matches(target, key, expected))) {
+                return;
+            }
+        } catch (UnreadableException failure) {
+            if (!pass.isNewerThanCold(position.writtenAt(), key, failure)) {
+                return;
+            }
         }
         if (!CopyPass.matches(source, key, expected)) {
             throw new DocumentException("escrow.age does not match the signed checksum");
         }
         pass.write(pass.layout.escrowSequence(), document);
-        try (var in = StoredInput.open(source, key, 0)) {
+        try (var in = StoredInput.open(source, key, expected.bytes())) {
             pass.write(key, expected, in);
         }
     }
@@ -265,7 +279,7 @@ public record RepositoryCopy(
         var data = layout.data(manifest);
         if (!pass.has(data) || !CopyPass.matches(target, data, manifest.stored())) {
             context.listener().started("copying " + manifest.id(), manifest.stored().bytes());
-            try (var in = StoredInput.open(source, data, 0)) {
+            try (var in = StoredInput.open(source, data, manifest.stored().bytes())) {
                 pass.write(data, manifest.stored(), in);
             } catch (NoSuchFileException gone) {
                 throw source.find(key).isEmpty()

@@ -51,9 +51,7 @@ public record ReadBackCheck(long bytes, long crc32c) {
             BackupStore store, ObjectKey key, TransferListener listener, Decoder decoder)
             throws IOException {
         try (var stored =
-                        new CheckedInputStream(
-                                ByteStreams.limit(StoredInput.open(store, key, 0), bytes + 1),
-                                new CRC32C());
+                        new CheckedInputStream(StoredInput.open(store, key, bytes), new CRC32C());
                 var content = decoder.of(stored)) {
             var buffer = new byte[READ_BYTES];
             for (int read = content.read(buffer); read >= 0; read = content.read(buffer)) {
@@ -64,8 +62,7 @@ public record ReadBackCheck(long bytes, long crc32c) {
                     : Optional.of("checksum mismatch");
         } catch (NoSuchFileException gone) {
             return Optional.of("object not found");
-        } catch (UnreadableException lost) {
-            return Optional.of("read failed: " + lost.getMessage());
+
         } catch (ZstdIOException malformed) {
             return Optional.of("decompression failed: " + malformed.getMessage());
         }

@@ -25,11 +25,7 @@ public sealed interface SignatureStatus {
     default Optional<String> problem(String subject, VerifyingKey trusted) {
         return switch (this) {
             case Signed(var signer) when trusted.accepts(signer) -> Optional.empty();
-            case Signed(var signer) ->
-                    Optional.of(
-                            "%s is signed by another key: %s, expected %s"
-                                    .formatted(
-                                            subject, signer.fingerprint(), trusted.fingerprint()));
+            case Signed _ -> Optional.of(subject + " is signed by another key");
             case Unsigned _ -> Optional.of(subject + " is not signed");
             case Invalid(var reason) ->
                     Optional.of("%s has an invalid signature: %s".formatted(subject, reason));

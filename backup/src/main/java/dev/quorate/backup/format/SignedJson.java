@@ -13,7 +13,10 @@ import java.util.TreeMap;
 /// A stored JSON document and the status of its signature. The field `signature` is an Ed25519
 /// signature over the canonical form of all other fields, including `signer` and any fields that
 /// this version does not know.
-public record SignedJson(Map<String, Object> fields, SignatureStatus signatureStatus) {
+///
+/// @param signature in base64, or empty
+public record SignedJson(
+        Map<String, Object> fields, SignatureStatus signatureStatus, String signature) {
     private static final String SIGNATURE = "signature";
     private static final String SIGNER = "signer";
 
@@ -35,9 +38,19 @@ public record SignedJson(Map<String, Object> fields, SignatureStatus signatureSt
     public static SignedJson read(byte[] bytes) throws DocumentException {
         var fields = new TreeMap<>(CanonicalJson.read(bytes));
         var signature = fields.remove(SIGNATURE);
-        return new SignedJson(
-                fields,
-                signature == null ? new SignatureStatus.Unsigned() : check(fields, signature));
+        if (signature == null) {
+            return new SignedJson(fields, new SignatureStatus.Unsigned(), "");
+        }
+        return new SignedJson(fields, check(fields, signature), signature.toString());
+    }
+
+    /// Reads a document of a store, whoever has signed it. The stored bytes are dropped, because a
+    /// valid signature does not limit their padding.
+    ///
+    /// @throws DocumentException if it is invalid, or larger than 1 MiB
+    /// @throws UnreadableException if the store does not return it
+    public static SignedJson read(BackupStore store, ObjectKey key) throws IOException {
+        return read(SmallObject.read(store, key));
     }
 
     /// Returns the content as a record, whether or not the signature is valid.
@@ -50,17 +63,23 @@ public record SignedJson(Map<String, Object> fields, SignatureStatus signatureSt
     /// @throws DocumentException if it is invalid, or the trusted key has not signed it
     public static SignedJson readTrusted(BackupStore store, ObjectKey key, VerifyingKey trusted)
             throws IOException {
-        var json = read(SmallObject.read(store, key));
-        var problem = json.signatureStatus().problem("the document", trusted);
+        return read(store, key).requireSigner(trusted);
+    }
+
+    /// @throws DocumentException if the trusted key has not signed the document
+    public SignedJson requireSigner(VerifyingKey trusted) throws DocumentException {
+        var problem = signatureStatus.problem("the document", trusted);
         if (problem.isPresent()) {
             throw new DocumentException(problem.get());
         }
-        return json;
+        return this;
     }
 
-    /// Returns a stored document in the form in which it was written.
-    public static byte[] canonical(byte[] bytes) throws DocumentException {
-        return CanonicalJson.bytes(CanonicalJson.read(bytes));
+    /// Returns the document in the form in which it was written.
+    public byte[] canonical() {
+        var all = new TreeMap<>(fields);
+        all.put(SIGNATURE, signature);
+        return CanonicalJson.bytes(all);
     }
 
     private static SignatureStatus check(Map<String, Object> fields, Object signature) {

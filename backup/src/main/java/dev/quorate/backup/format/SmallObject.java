@@ -1,6 +1,5 @@
 package dev.quorate.backup.format;
 
-import dev.quorate.Text;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -14,16 +13,9 @@ import java.util.Arrays;
 public final class SmallObject {
     private SmallObject() {}
 
-    /// @throws DocumentException if the object exceeds the size limit for documents
-    public static byte[] read(BackupStore store, ObjectKey key) throws IOException {
-        try (var in = StoredInput.open(store, key, 0)) {
-            var bytes = in.readNBytes(CanonicalJson.BYTES_MAX + 1);
-            if (bytes.length > CanonicalJson.BYTES_MAX) {
-                throw new DocumentException(
-                        "document is larger than %s".formatted(Text.size(CanonicalJson.BYTES_MAX)));
-            }
-            return bytes;
-        }
+    /// Reads one byte more than a document may have, so that the parser rejects a larger one.
+    static byte[] read(BackupStore store, ObjectKey key) throws IOException {
+        return StoredInput.read(store, key, 0, CanonicalJson.BYTES_MAX + 1);
     }
 
     /// Creates an object unless it exists, then reads it back.

@@ -1,19 +1,28 @@
 package dev.quorate.backup.format;
 
+import com.google.common.io.ByteStreams;
+
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.io.ContentDigest;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.NoSuchFileException;
-import java.util.Optional;
+import java.util.Set;
 
-/// Reads an object and distinguishes a corrupt object from a store outage. If the store responds
-/// but a read fails twice at the same offset, only that object is reported as unreadable.
+/// The only reader of a store's objects. It limits how much is read, and tells an outage of the
+/// store from a failure of one object.
 public final class StoredInput extends InputStream {
     private static final int RETRY_BYTES = 64 << 10;
+
+    /// The errors that can concern a single object, such as its encryption key or its disk block.
+    /// Throttling and timeouts are not among them.
+    private static final Set<ErrorCode> OBJECT_ERRORS =
+            Set.of(ErrorCode.STORE_DENIED, ErrorCode.STORE_FAILED);
 
     private final BackupStore store;
     private final ObjectKey key;
@@ -27,19 +36,42 @@ public final class StoredInput extends InputStream {
         this.position = position;
     }
 
-    /// @throws UnreadableException if the object exists but cannot be read; later reads throw it
-    ///   too
+    /// Opens an object whose size is known or limited. The stream ends one byte after `bytesMax`,
+    /// so that the caller notices a larger object.
+    ///
+    /// @throws UnreadableException if the store does not return this object; reads throw it too
     /// @throws NoSuchFileException if the object does not exist
-    public static StoredInput open(BackupStore store, ObjectKey key, long offset)
+    public static StoredInput open(BackupStore store, ObjectKey key, long bytesMax)
+            throws IOException {
+        return open(store, key, 0, bytesMax + 1);
+    }
+
+    /// Reads at most `length` bytes of an object. It throws as [#open] does.
+    public static byte[] read(BackupStore store, ObjectKey key, long offset, int length)
+            throws IOException {
+        try (var in = open(store, key, offset, length)) {
+            return in.readAllBytes();
+        }
+    }
+
+    /// Returns the digest of what [#open] returns.
+    public static ContentDigest digest(BackupStore store, ObjectKey key, long bytesMax)
+            throws IOException {
+        try (var in = open(store, key, bytesMax)) {
+            return ContentDigest.of(in);
+        }
+    }
+
+    private static StoredInput open(BackupStore store, ObjectKey key, long offset, long length)
             throws IOException {
         try {
-            return new StoredInput(store, key, store.open(key, offset), offset);
+            return new StoredInput(
+                    store, key, ByteStreams.limit(store.open(key, offset), length), offset);
         } catch (NoSuchFileException gone) {
             throw gone;
         } catch (IOException | OperatorException failed) {
-            var corruption = corruption(store, key, offset, failed);
-            if (corruption.isPresent()) {
-                throw corruption.get();
+            if (concernsObject(store, key, offset, failed)) {
+                throw UnreadableException.of(key, offset, failed);
             }
             throw failed;
         }
@@ -58,28 +90,33 @@ public final class StoredInput extends InputStream {
             position += Math.max(read, 0);
             return read;
         } catch (IOException | OperatorException failed) {
-            var corruption = corruption(store, key, position, failed);
-            if (corruption.isPresent()) {
-                throw corruption.get();
+            if (concernsObject(store, key, position, failed)) {
+                throw UnreadableException.of(key, position, failed);
             }
             throw failed;
         }
     }
 
-    /// Retries the read. A second failure at the same offset from a reachable store is not
-    /// transient.
-    private static Optional<UnreadableException> corruption(
+    /// Returns whether the store still responds, but fails again at the same offset.
+    private static boolean concernsObject(
             BackupStore store, ObjectKey key, long at, Exception failure) throws IOException {
+        if (UnreadableException.isCold(failure)) {
+            return true;
+        }
+        if (failure instanceof OperatorException refusal
+                && !OBJECT_ERRORS.contains(refusal.code())) {
+            return false;
+        }
         if (failure instanceof ClosedByInterruptException
                 || Thread.currentThread().isInterrupted()
                 || store.find(key).isEmpty()) {
-            return Optional.empty();
+            return false;
         }
         try (var again = store.open(key, at)) {
             var _ = again.readNBytes(RETRY_BYTES);
-            return Optional.empty();
+            return false;
         } catch (IOException | OperatorException still) {
-            return Optional.of(new UnreadableException(at, failure));
+            return true;
         }
     }
 

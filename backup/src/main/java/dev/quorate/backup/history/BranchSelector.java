@@ -38,6 +38,9 @@ public record BranchSelector(
         if (named.isPresent()) {
             return using(branches, branches.named(named.get()), "as requested");
         }
+        if (target.isEmpty()) {
+            stored.requireKnownLineages("cannot select a lineage");
+        }
         if (branches.all().isEmpty()) {
             return new Selection(stored, Optional.empty());
         }

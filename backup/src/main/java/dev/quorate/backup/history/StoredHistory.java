@@ -3,6 +3,8 @@ package dev.quorate.backup.history;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.ArchiveEvidence;
 import dev.quorate.backup.log.ChangeLog;
@@ -26,6 +28,36 @@ public record StoredHistory(
         // A lineage is recorded before its objects, so it is listed after them.
         return new StoredHistory(
                 repository.catalog(), log.catalog(), repository.lineages(trusted), trusted);
+    }
+
+    /// Returns the objects that this history lacks because the store did not return them.
+    public UnreadObjects unread() {
+        return backups.unread().and(log.unread()).and(lineages.unread());
+    }
+
+    /// Only the lineage records tell the cluster's history from that of a clone or an emptied
+    /// member.
+    ///
+    /// @param result what fails without them, such as `cannot prune`
+    /// @throws dev.quorate.OperatorException if there are snapshots of several lineages, and the
+    ///   store did not return the record of one, or a choice
+    public void requireKnownLineages(String result) {
+        var unread = lineages.unread();
+        if (!unread.any()) {
+            return;
+        }
+        var layout = new RepositoryLayout(backups.cluster());
+        var used =
+                evidence().snapshots().stream()
+                        .map(Manifest::lineage)
+                        .distinct()
+                        .map(layout::lineage)
+                        .toList();
+        if (used.size() > 1
+                && unread.keys().stream()
+                        .anyMatch(key -> used.contains(key) || layout.isChoice(key))) {
+            throw unread.error(result);
+        }
     }
 
     public ArchiveEvidence evidence() {
@@ -88,7 +120,11 @@ public record StoredHistory(
                         .toList();
         return new StoredHistory(
                 new Catalog(
-                        backups.cluster(), keptBackups, backups.orphans(), backups.unreadable()),
+                        backups.cluster(),
+                        keptBackups,
+                        backups.orphans(),
+                        backups.unreadable(),
+                        backups.unread()),
                 log.withSegments(keptSegments),
                 lineages,
                 trusted);

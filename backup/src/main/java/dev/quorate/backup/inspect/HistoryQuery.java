@@ -50,6 +50,10 @@ public record HistoryQuery(
 
     /// Returns true if a change made between the two times can match the query.
     boolean within(Instant notBefore, Instant notAfter) {
+        if (notBefore.isAfter(notAfter)) {
+            // The clock was set back, and either time may be right.
+            return within(notAfter, notBefore);
+        }
         return !notAfter.isBefore(since) && !notBefore.isAfter(until);
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.backup.inspect;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.inspect.KeyEvent.Kind;
 import dev.quorate.backup.inspect.RevisionRange.Logged;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
@@ -110,7 +111,8 @@ public record KeyHistory(
         private long first(Logged range) {
             long early =
                     entries(range).stream()
-                            .takeWhile(entry -> entry.segment().notAfter().isBefore(query.since()))
+                            .takeWhile(
+                                    entry -> entry.segment().latestTime().isBefore(query.since()))
                             .mapToLong(Entry::last)
                             .max()
                             .orElse(0);
@@ -138,7 +140,7 @@ public record KeyHistory(
         private long log(LogCursor cursor, Logged range, long after, long last)
                 throws IOException, InterruptedException {
             long reached = after;
-            while (reached < last && cursor.nextRevision()) {
+            while (reached < last && nextReadable(cursor)) {
                 long sub = 0;
                 while (cursor.nextEvent()) {
                     take(cursor.deletion(), cursor.revision(), sub++, cursor.keyValue(), range);
@@ -150,6 +152,15 @@ public record KeyHistory(
                 }
             }
             return reached;
+        }
+
+        /// The revisions of an unreadable segment are reported with [LogCursor#unusable].
+        private static boolean nextReadable(LogCursor cursor) throws IOException {
+            try {
+                return cursor.nextRevision();
+            } catch (UnreadableException _) {
+                return false;
+            }
         }
 
         private void take(

@@ -165,11 +165,22 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                             .sorted(Comparator.comparingLong(Run::first))
                             .toList();
             this.gaps = log.gaps().stream().filter(gap -> gap.lineage().equals(lineage)).toList();
-            this.damaged =
+            var unusable =
                     log.problems().stream()
                             .flatMap(object -> object.revisions().stream())
-                            .filter(of -> of.lineage().equals(lineage))
-                            .toList();
+                            .filter(of -> of.lineage().equals(lineage));
+            var unread =
+                    log.unread().revisions(lineage).stream()
+                            .map(range ->
+                                    new MissingRange(
+                                            lineage,
+                                            range.first(),
+                                            range.last(),
+                                            List.of(
+                                                    log.unread().allCold()
+                                                            ? "is in cold storage"
+                                                            : "cannot be read")));
+            this.damaged = Stream.concat(unusable, unread).toList();
         }
 
         LineageHistory build(Optional<LineageOrigin> origin) {
@@ -244,7 +255,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                     first,
                     run.last(),
                     Collections.min(segments.stream().map(Segment::notBefore).toList()),
-                    Collections.max(segments.stream().map(Segment::notAfter).toList()));
+                    Collections.max(segments.stream().map(Segment::latestTime).toList()));
         }
 
         /// Fills a gap in the archive from snapshots, and returns the first revision after the gap.

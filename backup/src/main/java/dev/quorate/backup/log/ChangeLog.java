@@ -1,12 +1,12 @@
 package dev.quorate.backup.log;
 
 import com.google.common.collect.Comparators;
-import com.google.common.io.ByteStreams;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.DocumentScan;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -19,6 +19,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.SmallObject;
+import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -116,7 +117,11 @@ public final class ChangeLog {
         for (var entry : entries) {
             var encryption = entry.segment().encryption();
             if (encryption.isPresent() && tried.add(encryption.get().recipients())) {
-                fetcher.requireDecryptable(entry);
+                try {
+                    fetcher.requireDecryptable(entry);
+                } catch (UnreadableException _) {
+                    // The download reports it, or finds the revisions elsewhere.
+                }
             }
         }
     }
@@ -135,7 +140,7 @@ public final class ChangeLog {
     public LogCatalog catalog() throws IOException {
         var entries = new ArrayList<Entry>();
         var unusable = new UnusableObjects<>(Unusable::key, Unusable::new);
-        var records = index.read(layout.log(), layout.matches());
+        var records = index.read(layout.log(), layout.matches(), layout.gaps());
         try (var listed = listed(layout.log())) {
             ConcurrentReads.forEach(
                     listed,
@@ -150,60 +155,43 @@ public final class ChangeLog {
                                 records.forget(entry.key());
                             }
                             case FooterResult.Usable(var entry) -> entries.add(entry);
-                            case FooterResult.Rejected(var why, _) -> unusable.add(why);
+                            case FooterResult.Rejected(var why) -> unusable.add(why);
                             case FooterResult.Gone _ -> {}
                         }
                     });
         }
         var matches = matches(records, unusable::add);
+        var gaps = gaps(records, unusable::add);
         records.save();
-        var gaps = gaps(unusable::add);
-        return new LogCatalog(layout.cluster(), entries, gaps, unusable.list(), matches, false);
+        return new LogCatalog(
+                layout.cluster(), entries, gaps, unusable.list(), matches, false, records.unread());
     }
 
     private List<ArchiveMatch> matches(RecordIndex.Pass records, Consumer<Unusable> unusable)
             throws IOException {
-        var matches = new ArrayList<ArchiveMatch>();
-        try (var objects = store.list(layout.matches())) {
-            for (var object : (Iterable<StoredObject>) objects::iterator) {
+        var scan = new DocumentScan(store, records, Optional.of(trusted));
+        var type = new DocumentScan.Type<>(ArchiveMatch.class, layout::match);
+        return documents(
+                layout.matches(), listed -> scan.requireTrusted(scan.read(listed, type)), unusable);
+    }
+
+    private <T> List<T> documents(
+            String folder,
+            ConcurrentReads.Reader<StoredObject, Optional<T>> reader,
+            Consumer<Unusable> unusable)
+            throws IOException {
+        var documents = new ArrayList<T>();
+        try (var objects = store.list(folder)) {
+            for (var listed : (Iterable<StoredObject>) objects::iterator) {
                 try {
-                    matches.add(readMatch(object, records));
-                } catch (DocumentException | UnreadableException invalid) {
+                    reader.read(listed).ifPresent(documents::add);
+                } catch (DocumentException invalid) {
                     unusable.accept(
-                            new Unusable(object.key(), "is invalid: " + invalid.getMessage()));
-                } catch (NoSuchFileException _) {
-                    // It was pruned after it was listed.
+                            new Unusable(listed.key(), "is invalid: " + invalid.getMessage()));
                 }
             }
         }
-        return matches;
-    }
-
-    private ArchiveMatch readMatch(StoredObject object, RecordIndex.Pass records)
-            throws IOException {
-        var copy = records.find(object);
-        if (copy.isPresent()) {
-            try {
-                return parseMatch(object, copy.get(), records);
-            } catch (DocumentException _) {
-                // The store decides.
-            }
-        }
-        return parseMatch(object, SmallObject.read(store, object.key()), records);
-    }
-
-    private ArchiveMatch parseMatch(StoredObject object, byte[] bytes, RecordIndex.Pass records)
-            throws DocumentException {
-        var json = SignedJson.read(bytes);
-        if (!json.signatureStatus().isSignedBy(trusted)) {
-            throw new DocumentException("it is not signed by the cluster's key");
-        }
-        var match = json.as(ArchiveMatch.class);
-        if (!layout.match(match).equals(object.key())) {
-            throw new DocumentException("it is stored under the wrong name");
-        }
-        records.keep(object, bytes);
-        return match;
+        return documents;
     }
 
     /// A footer does not show whether the checksum in its name is right, so an authentic segment
@@ -220,35 +208,17 @@ public final class ChangeLog {
 
     /// Returns the trusted gap records.
     public List<Gap> gaps() throws IOException {
-        return gaps(_ -> {});
+        return gaps(index.read(), _ -> {});
     }
 
-    private List<Gap> gaps(Consumer<Unusable> unusable) throws IOException {
-        var gaps = new ArrayList<Gap>();
-        try (var objects = store.list(layout.gaps())) {
-            for (var key : (Iterable<ObjectKey>) objects.map(StoredObject::key)::iterator) {
-                try {
-                    var json = SignedJson.read(SmallObject.read(store, key));
-                    if (!json.signatureStatus().isSignedBy(trusted)) {
-                        unusable.accept(new Unusable(key, "is not signed by the cluster's key"));
-                        continue;
-                    }
-                    var gap = json.as(Gap.class);
-                    if (layout.gap(gap).equals(key)) {
-                        gaps.add(gap);
-                    } else {
-                        unusable.accept(new Unusable(key, "is stored under the wrong name"));
-                    }
-                } catch (DocumentException damaged) {
-                    unusable.accept(new Unusable(key, "is invalid: " + damaged.getMessage()));
-                } catch (UnreadableException lost) {
-                    unusable.accept(new Unusable(key, "cannot be read: " + lost.getMessage()));
-                } catch (NoSuchFileException deleted) {
-                    unusable.accept(new Unusable(key, "was deleted while it was being read"));
-                }
-            }
-        }
-        return gaps;
+    private List<Gap> gaps(RecordIndex.Pass records, Consumer<Unusable> unusable)
+            throws IOException {
+        var scan = new DocumentScan(store, records, Optional.of(trusted));
+        var type = new DocumentScan.Type<>(Gap.class, layout::gap);
+        return documents(
+                layout.gaps(),
+                listed -> scan.requireTrusted(scan.readFromStore(listed, type)),
+                unusable);
     }
 
     /// Returns the usable segment with the highest revision in a lineage, reading as few footers as
@@ -260,7 +230,7 @@ public final class ChangeLog {
     /// Returns the newest usable segment, for an archiver that resumes from it.
     ///
     /// @param failIfUnreadable whether to fail rather than skip a segment that cannot be read,
-    ///   since the failure may be temporary
+    ///   since the failure may be temporary. Cold storage is not.
     public Optional<Entry> newest(LineageId lineage, boolean failIfUnreadable) throws IOException {
         List<Listed> listed;
         try (var all = listed(layout.log(lineage))) {
@@ -274,18 +244,14 @@ public final class ChangeLog {
                                                     at -> at.object().key(),
                                                     Comparator.reverseOrder())));
         }
-        var uncached = RecordIndex.none(store, layout).read();
+        var records = index.read();
         for (var at : listed) {
-            switch (fetcher.readFooter(at.object(), at.place(), uncached)) {
-                case FooterResult.Usable(var entry) -> {
-                    return Optional.of(entry);
-                }
-                case FooterResult.Rejected(var why, var unread) -> {
-                    if (failIfUnreadable && unread) {
-                        throw new IOException("%s %s".formatted(why.key(), why.reason()));
-                    }
-                }
-                case FooterResult.Gone _ -> {}
+            if (fetcher.readFooterFromStore(at.object(), at.place(), records)
+                    instanceof FooterResult.Usable(var entry)) {
+                return Optional.of(entry);
+            }
+            if (failIfUnreadable && !records.unread().allCold()) {
+                records.unread().requireNone("cannot continue the archive");
             }
         }
         return listed.size() < CANDIDATES_MAX
@@ -299,14 +265,16 @@ public final class ChangeLog {
     /// whole object.
     ///
     /// @param file a temporary file that this method creates and deletes
-    /// @throws SegmentException if the segment is corrupt
-    public ChainHash beforeLast(Entry entry, Path file) throws IOException {
+    /// @return empty if the segment is corrupt or unreadable, which verification reports
+    public Optional<ChainHash> beforeLast(Entry entry, Path file) throws IOException {
         var encryption = entry.segment().encryption();
         if (encryption.isPresent()) {
-            return encryption.get().beforeLast();
+            return Optional.of(encryption.get().beforeLast());
         }
         try {
-            return fetcher.fetch(entry, file).beforeLast();
+            return Optional.of(fetcher.fetch(entry, file).beforeLast());
+        } catch (SegmentException | UnreadableException _) {
+            return Optional.empty();
         } finally {
             Files.deleteIfExists(file);
         }
@@ -346,7 +314,7 @@ public final class ChangeLog {
                 // The digest of a revision is available once the cursor has left it.
             }
             return cursor.digest();
-        } catch (SegmentException | NoSuchFileException _) {
+        } catch (SegmentException | NoSuchFileException | UnreadableException _) {
             return OptionalLong.empty();
         } finally {
             Files.deleteIfExists(file);
@@ -356,7 +324,8 @@ public final class ChangeLog {
     /// Downloads a segment and checks its frames, checksums, signature and name. If the body is
     /// readable, also checks every event and the hash chain.
     ///
-    /// @return the problem, if any
+    /// @return the damage, if any
+    /// @throws UnreadableException if the store does not return the segment
     public Optional<String> inspect(Entry entry, ScratchDirectory scratch) throws IOException {
         var file = scratch.newFile();
         try {
@@ -444,11 +413,8 @@ public final class ChangeLog {
     }
 
     private Optional<ContentDigest> readBack(ObjectKey key, long bytes) throws IOException {
-        try (var in =
-                new DigestingInput(
-                        ByteStreams.limit(store.open(key, 0), bytes + 1),
-                        TransferListener.none())) {
-            return Optional.of(in.drain());
+        try {
+            return Optional.of(StoredInput.digest(store, key, bytes));
         } catch (NoSuchFileException lost) {
             return Optional.empty();
         }
@@ -473,9 +439,7 @@ public final class ChangeLog {
 
     private boolean isRecorded(Gap gap) throws IOException {
         try {
-            return SignedJson.read(SmallObject.read(store, layout.gap(gap)))
-                    .signatureStatus()
-                    .isSignedBy(trusted);
+            return SignedJson.read(store, layout.gap(gap)).signatureStatus().isSignedBy(trusted);
         } catch (DocumentException | UnreadableException | NoSuchFileException unreadable) {
             return false;
         }

@@ -3,6 +3,7 @@ package dev.quorate.backup.log;
 import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.UnusableObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
@@ -35,13 +36,15 @@ import java.util.stream.LongStream;
 /// @param unusable corrupt, untrusted or misplaced objects; see [UnusableObjects]
 /// @param matches the snapshots that archivers have found equal to their changes
 /// @param mismatchAllowed whether the operator accepts changes that a snapshot has contradicted
+/// @param unread the objects that the store did not return
 public record LogCatalog(
         String cluster,
         List<Entry> segments,
         List<Gap> gaps,
         List<Unusable> unusable,
         List<ArchiveMatch> matches,
-        boolean mismatchAllowed) {
+        boolean mismatchAllowed,
+        UnreadObjects unread) {
     private static final Comparator<Entry> ORDER =
             Comparator.comparing(Entry::lineage)
                     .thenComparingLong(Entry::first)
@@ -60,11 +63,11 @@ public record LogCatalog(
 
     public LogCatalog withSegments(Collection<Entry> others) {
         return new LogCatalog(
-                cluster, List.copyOf(others), gaps, unusable, matches, mismatchAllowed);
+                cluster, List.copyOf(others), gaps, unusable, matches, mismatchAllowed, unread);
     }
 
     public LogCatalog withMismatchAllowed(boolean allowed) {
-        return new LogCatalog(cluster, segments, gaps, unusable, matches, allowed);
+        return new LogCatalog(cluster, segments, gaps, unusable, matches, allowed, unread);
     }
 
     /// Returns the segments of a lineage, sorted by revision.

@@ -2,6 +2,7 @@ package dev.quorate.backup.log;
 
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.log.LogCatalog.Unusable;
@@ -93,6 +94,7 @@ public final class LogCursor implements AutoCloseable {
     /// @return false at the end of the archive or at a gap
     /// @throws SegmentException if a segment turns out not to match its footer after some of its
     ///   events were returned
+    /// @throws UnreadableException if the store returns none of the segments with the next revision
     public boolean nextRevision() throws IOException {
         while (true) {
             if (segment == null && !openNext()) {
@@ -160,9 +162,13 @@ public final class LogCursor implements AutoCloseable {
     }
 
     private boolean openNext() throws IOException {
+        UnreadableException unreadable = null;
         while (true) {
             var next = next();
             if (next.isEmpty()) {
+                if (unreadable != null) {
+                    throw unreadable;
+                }
                 return false;
             }
             entry = next.get();
@@ -177,6 +183,12 @@ public final class LogCursor implements AutoCloseable {
                 return true;
             } catch (SegmentException damaged) {
                 abandon(damaged);
+            } catch (UnreadableException failure) {
+                unreadable = failure;
+                unusable.add(
+                        new Unusable(
+                                entry.key(),
+                                failure.cold() ? "is in cold storage" : "cannot be read"));
             } catch (NoSuchFileException gone) {
                 unusable.add(new Unusable(entry.key(), "is missing"));
             }

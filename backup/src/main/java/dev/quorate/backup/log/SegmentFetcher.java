@@ -1,10 +1,9 @@
 package dev.quorate.backup.log;
 
-import com.google.common.io.ByteStreams;
-
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Unusable;
@@ -18,7 +17,6 @@ import dev.quorate.backup.log.segment.SegmentFooter;
 import dev.quorate.backup.log.segment.SegmentFormat;
 import dev.quorate.backup.log.segment.SegmentHeader;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
 
@@ -32,6 +30,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Reads segments from a store: only the footer for the catalog, or the whole object for its
@@ -55,10 +54,9 @@ final class SegmentFetcher {
     sealed interface FooterResult {
         record Usable(LogCatalog.Entry entry) implements FooterResult {}
 
-        /// @param unread whether the only known problem is that the store did not return the object
-        record Rejected(Unusable why, boolean unread) implements FooterResult {}
+        record Rejected(Unusable why) implements FooterResult {}
 
-        /// The segment was deleted after it was listed.
+        /// The segment was deleted after it was listed, or the store did not return it.
         record Gone() implements FooterResult {}
     }
 
@@ -68,19 +66,37 @@ final class SegmentFetcher {
             RepositoryLayout.SegmentLocation location,
             RecordIndex.Pass records)
             throws IOException {
-        var copy = records.find(listed);
-        if (copy.isPresent()) {
-            try {
-                return usable(listed, location, copy.get(), records);
-            } catch (SegmentException damaged) {
-                // The store decides.
-            }
+        var copy = parseCopy(listed, location, records.find(listed), records);
+        return copy.isPresent() ? copy.get() : readFooterFromStore(listed, location, records);
+    }
+
+    private Optional<FooterResult> parseCopy(
+            StoredObject listed,
+            RepositoryLayout.SegmentLocation location,
+            Optional<byte[]> copy,
+            RecordIndex.Pass records) {
+        try {
+            return copy.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(usable(listed, location, copy.get(), records));
+        } catch (SegmentException damagedCopy) {
+            return Optional.empty();
         }
+    }
+
+    /// Like [#readFooter], but uses the index only if the store does not return the segment.
+    FooterResult readFooterFromStore(
+            StoredObject listed,
+            RepositoryLayout.SegmentLocation location,
+            RecordIndex.Pass records)
+            throws IOException {
         try {
             return fetchFooter(listed, location, records);
+        } catch (UnreadableException failure) {
+            return parseCopy(listed, location, records.findUnreadable(listed), records)
+                    .orElseGet(() -> unread(listed, failure, records));
         } catch (SegmentException unusable) {
-            return new FooterResult.Rejected(
-                    new Unusable(listed.key(), unusable), unusable.kind() == Kind.UNREADABLE);
+            return new FooterResult.Rejected(new Unusable(listed.key(), unusable));
         } catch (NoSuchFileException gone) {
             return new FooterResult.Gone();
         }
@@ -112,28 +128,30 @@ final class SegmentFetcher {
         try {
             long from = Math.max(0, size - SegmentFormat.FOOTER_BYTES_MAX);
             return usable(
-                    listed, location, read(key, from, SegmentFormat.FOOTER_BYTES_MAX), records);
+                    listed,
+                    location,
+                    StoredInput.read(store, key, from, SegmentFormat.FOOTER_BYTES_MAX),
+                    records);
         } catch (SegmentException unusable) {
             if (unusable.kind() == Kind.CORRUPT) {
                 // The header gives a better diagnosis: the object may be truncated or not a
                 // segment.
-                var head = read(key, 0, SegmentFormat.HEADER_BYTES_MAX);
+                var head = StoredInput.read(store, key, 0, SegmentFormat.HEADER_BYTES_MAX);
                 SegmentFile.requireSize(SegmentHeader.decode(head), size);
             }
             throw unusable;
         }
     }
 
-    private byte[] read(ObjectKey key, long from, int limit) throws IOException {
-        try (var in = StoredInput.open(store, key, from)) {
-            return in.readNBytes(limit);
-        } catch (UnreadableException lost) {
-            throw unreadable(lost);
+    private static FooterResult unread(
+            StoredObject listed, UnreadableException failure, RecordIndex.Pass records) {
+        try {
+            records.addUnread(listed, failure);
+            return new FooterResult.Gone();
+        } catch (DocumentException overwritten) {
+            return new FooterResult.Rejected(
+                    new Unusable(listed.key(), String.valueOf(overwritten.getMessage())));
         }
-    }
-
-    private static SegmentException unreadable(UnreadableException lost) {
-        return new SegmentException(Kind.UNREADABLE, String.valueOf(lost.getMessage()), lost);
     }
 
     /// Downloads a segment and checks all of it. The download stops just past the size in the
@@ -145,12 +163,10 @@ final class SegmentFetcher {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
         Files.deleteIfExists(file);
         Files.createFile(file, ownerOnly);
-        var limit = entry.segment().objectBytes() + 1;
-        try (var in = ByteStreams.limit(StoredInput.open(store, entry.key(), 0), limit);
+
+        try (var in = StoredInput.open(store, entry.key(), entry.segment().objectBytes());
                 var out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
             in.transferTo(out);
-        } catch (UnreadableException lost) {
-            throw unreadable(lost);
         }
         return SegmentFile.open(file, entry.lineage(), entry.name(), trusted);
     }
@@ -170,7 +186,7 @@ final class SegmentFetcher {
     ///
     /// @throws dev.quorate.OperatorException [dev.quorate.Failure#WRONG_KEY] if none can decrypt it
     void requireDecryptable(LogCatalog.Entry entry) throws IOException {
-        var head = read(entry.key(), 0, HEAD_BYTES);
+        var head = StoredInput.read(store, entry.key(), 0, HEAD_BYTES);
         int bodyAt = SegmentHeader.decode(head).encode().length;
         EncryptedBody.open(
                 new ByteArrayInputStream(head, bodyAt, head.length - bodyAt),

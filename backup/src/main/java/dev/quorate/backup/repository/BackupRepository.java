@@ -21,6 +21,7 @@ import dev.quorate.backup.catalog.PrunedBackups;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RetentionHold;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.UntrustedRecords;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -35,6 +36,8 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -77,13 +80,14 @@ public final class BackupRepository {
             RepositoryLayout layout,
             AgeIdentities identities,
             Optional<VerifyingKey> signer,
-            RecordIndex index) {
+            RecordIndex index,
+            boolean usedBefore) {
         this.index = index;
         this.signer = signer;
         this.store = store;
         this.layout = layout;
         this.identities = identities;
-        this.ownership = new RepositoryOwnership(store, layout);
+        this.ownership = new RepositoryOwnership(store, layout, index, usedBefore);
     }
 
     /// Does not contact the store. The caller closes the store.
@@ -96,7 +100,8 @@ public final class BackupRepository {
                 layout,
                 AgeIdentities.NONE,
                 Optional.empty(),
-                RecordIndex.none(store, layout));
+                RecordIndex.none(store, layout),
+                false);
     }
 
     /// Opens the repository of a cluster in the state directory, where it keeps a [RecordIndex]. It
@@ -108,7 +113,13 @@ public final class BackupRepository {
         var file =
                 Optional.of(cluster.state().directory().resolve("records").resolve(name))
                         .filter(_ -> cluster.state().writable() && address.time().isEmpty());
-        return open(store, cluster.name()).trusting(key).indexed(key, file);
+        var layout = new RepositoryLayout(cluster.name());
+        var index = new RecordIndex(store, layout, Optional.of(key), file);
+        boolean usedBefore =
+                LatestBackup.in(cluster.state(), address).isPresent()
+                        || SecondaryStatus.read(cluster.state(), address).currentAsOf().isPresent();
+        return new BackupRepository(
+                store, layout, AgeIdentities.NONE, Optional.of(key), index, usedBefore);
     }
 
     /// Returns a copy that uses a [RecordIndex].
@@ -121,7 +132,8 @@ public final class BackupRepository {
                 layout,
                 identities,
                 signer,
-                new RecordIndex(store, layout, Optional.of(key), file));
+                new RecordIndex(store, layout, Optional.of(key), file),
+                ownership.usedBefore());
     }
 
     public RecordIndex index() {
@@ -130,14 +142,20 @@ public final class BackupRepository {
 
     /// Returns a copy that decrypts backups with these identities.
     public BackupRepository withIdentities(AgeIdentities newIdentities) {
-        return new BackupRepository(store, layout, newIdentities, signer, index);
+        return new BackupRepository(
+                store, layout, newIdentities, signer, index, ownership.usedBefore());
     }
 
     /// Returns a copy whose catalog has all backups of this key and its predecessors, and only a
     /// few others. Without a key, the catalog has the newest 1,000 backups.
     public BackupRepository trusting(VerifyingKey key) {
         return new BackupRepository(
-                store, layout, identities, Optional.of(key), index.signedBy(key));
+                store,
+                layout,
+                identities,
+                Optional.of(key),
+                index.signedBy(key),
+                ownership.usedBefore());
     }
 
     public Successions successions() {
@@ -155,7 +173,7 @@ public final class BackupRepository {
 
     /// Reads `cluster.json`. Returns empty if no cluster has claimed the repository.
     ///
-    /// @throws OperatorException [Failure#MISMATCH] if `cluster.json` cannot be read
+    /// @throws OperatorException [Failure#MISMATCH] if `cluster.json` is invalid
     public Optional<ClusterManifest.Found> clusterManifest() throws IOException {
         return ownership.clusterManifest();
     }
@@ -182,7 +200,9 @@ public final class BackupRepository {
         return ownership.spec(trusted);
     }
 
-    /// Reports `cluster.json` if it is unreadable or not signed by the trusted key.
+    /// Reports `cluster.json` if it is invalid or not signed by the trusted key.
+    ///
+    /// @throws UnreadableException if the store does not return it
     public Optional<Unreadable> untrustedClusterManifest(VerifyingKey trusted) throws IOException {
         return ownership.untrustedClusterManifest(trusted);
     }
@@ -251,7 +271,7 @@ public final class BackupRepository {
     ///
     /// @param trusted the key that must have signed each lineage manifest
     public Lineages lineages(VerifyingKey trusted) throws IOException {
-        return Lineages.read(store, layout, trusted);
+        return Lineages.read(store, layout, trusted, index);
     }
 
     /// Returns the archive in the same repository.
@@ -368,6 +388,7 @@ public final class BackupRepository {
     /// @param level [VerificationLevel#CHECKSUM] reads the object; [VerificationLevel#STRUCTURE]
     ///   also decodes it into the scratch directory and checks the database file
     /// @return the corruption found, if any
+    /// @throws UnreadableException if the store does not return the manifest or the data
     public Optional<BackupCorruption> inspect(
             Manifest manifest,
             VerificationLevel level,
@@ -437,16 +458,18 @@ public final class BackupRepository {
 
     /// Returns the verification records, drill records and control plane files that are untrusted
     /// or invalid.
-    public List<Unreadable> untrustedRecords(VerifyingKey trusted) throws IOException {
-        var records = new UntrustedRecords(store, layout, trusted);
+    public List<Unreadable> untrustedRecords(VerifyingKey trusted, UnreadObjects.Collector unread)
+            throws IOException {
+        var records = new UntrustedRecords(store, layout, trusted, unread);
         var untrusted = new ArrayList<>(records.in(layout.verifications()));
         untrusted.addAll(records.in(layout.controlPlaneFiles()));
         return untrusted;
     }
 
     /// Returns the verification records of one backup that are untrusted, invalid or misplaced.
-    public List<Unreadable> untrustedRecords(VerifyingKey trusted, Manifest of) throws IOException {
-        return new UntrustedRecords(store, layout, trusted)
+    public List<Unreadable> untrustedRecords(
+            VerifyingKey trusted, Manifest of, UnreadObjects.Collector unread) throws IOException {
+        return new UntrustedRecords(store, layout, trusted, unread)
                 .in(layout.verifications(of.lineage(), of.id()));
     }
 
@@ -500,19 +523,29 @@ public final class BackupRepository {
 
     /// Checks whether the manifest is intact and the data exists.
     boolean complete(Manifest manifest) throws IOException {
-        return hasManifest(manifest) && store.find(layout.data(manifest)).isPresent();
+        try {
+            if (!hasManifest(manifest)) {
+                return false;
+            }
+        } catch (UnreadableException failure) {
+            // The last backup of an old lineage stays in cold storage for good.
+            if (!failure.cold()) {
+                throw failure;
+            }
+        }
+        return store.find(layout.data(manifest)).isPresent();
     }
 
     /// Reads the manifest from the store, because the catalog may have taken it from the index.
     private boolean hasManifest(Manifest manifest) throws IOException {
         try {
-            var json =
-                    SignedJson.read(
-                            SmallObject.read(
-                                    store, layout.manifest(manifest.lineage(), manifest.id())));
-            return json.signatureStatus() instanceof SignatureStatus.Signed
-                    && json.as(Manifest.class).equals(manifest);
-        } catch (NoSuchFileException | DocumentException | UnreadableException lost) {
+            var json = SignedJson.read(store, layout.manifest(manifest.lineage(), manifest.id()));
+            // Without a trusted key, nothing is taken from the index.
+            boolean signed =
+                    signer.map(json.signatureStatus()::isSignedBy)
+                            .orElse(json.signatureStatus() instanceof SignatureStatus.Signed);
+            return signed && json.as(Manifest.class).equals(manifest);
+        } catch (NoSuchFileException | DocumentException lost) {
             return false;
         }
     }

@@ -10,7 +10,6 @@ import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.encryption.DecryptionException;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
@@ -154,7 +153,13 @@ public final class Escrow {
         // Taken first, so that a concurrent change causes another upload.
         var content = digest(state, spec);
         var last = LastUpload.read(state);
-        var stored = storedDigest();
+        Optional<String> stored;
+        try {
+            stored = storedDigest();
+        } catch (UnreadableException _) {
+            // A recovery cannot wait for cold storage, so the escrow is uploaded again.
+            stored = Optional.of("unreadable");
+        }
         if (last.content().equals(content) && stored.equals(Optional.of(last.encrypted()))) {
             if (configured && failure(state).isPresent()) {
                 state.store().delete(state.key(FAILURE));
@@ -183,6 +188,11 @@ public final class Escrow {
         var bytes = new ByteArrayOutputStream();
         try (var out = new AgeRecipients(spec.backup().escrow()).encrypt(bytes)) {
             out.write(archive.pack(layout.cluster(), sequence, now, key));
+        }
+        if (bytes.size() > EscrowArchive.BYTES_MAX) {
+            return Optional.of(
+                    "the state has more than %s of keys and certificates"
+                            .formatted(Text.size(EscrowArchive.BYTES_MAX)));
         }
         if (configured) {
             // Otherwise a crash or a concurrent check would make the new object look foreign.
@@ -225,7 +235,7 @@ public final class Escrow {
     /// that is restored under its name keeps the signing key and starts a new sequence.
     public long newest(VerifyingKey key, Instant createdAt) throws IOException {
         try {
-            var json = SignedJson.read(SmallObject.read(store, layout.escrowSequence()));
+            var json = SignedJson.read(store, layout.escrowSequence());
             var position = json.as(Position.class);
             var order = position.createdAt().compareTo(createdAt);
             if (!json.signatureStatus().isSignedBy(key) || order < 0) {
@@ -282,6 +292,8 @@ public final class Escrow {
 
     /// Reports the stored escrow if it differs from the last upload. A missing escrow is not
     /// reported, because the next backup uploads it again.
+    ///
+    /// @throws UnreadableException if the store does not return the escrow
     public Optional<Unreadable> foreign(StoredClusterState state) throws IOException {
         var last = LastUpload.read(state);
         if (last.encrypted().isEmpty()
@@ -298,18 +310,15 @@ public final class Escrow {
 
     /// Truncates an oversized object, which then fails to decrypt.
     private byte[] read() throws IOException {
-        try (var in = StoredInput.open(store, layout.escrow(), 0)) {
-            return in.readNBytes(EscrowArchive.BYTES_MAX);
-        }
+        return StoredInput.read(store, layout.escrow(), 0, EscrowArchive.BYTES_MAX);
     }
 
     private Optional<String> storedDigest() throws IOException {
         try {
-            return Optional.of(sha256(read()));
+            return Optional.of(
+                    StoredInput.digest(store, layout.escrow(), EscrowArchive.BYTES_MAX).sha256());
         } catch (NoSuchFileException none) {
             return Optional.empty();
-        } catch (UnreadableException damaged) {
-            return Optional.of("unreadable");
         }
     }
 

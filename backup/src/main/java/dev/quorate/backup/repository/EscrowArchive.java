@@ -38,7 +38,8 @@ public final class EscrowArchive {
     /// The folder with the `known_hosts` lines of each host.
     public static final String HOST_KEYS = "known_hosts/";
 
-    static final int BYTES_MAX = 64 << 20;
+    /// A usual escrow has about 100 KiB. It is authenticated only after it is unpacked in memory.
+    static final int BYTES_MAX = 8 << 20;
 
     private static final String SIGNATURE = "signature.json";
     private static final String RECORD = "record.json";

@@ -5,11 +5,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
-import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectSource;
@@ -20,24 +20,27 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /// Determines which cluster owns a repository and reads its `cluster.json`. The methods are
 /// documented in [BackupRepository].
-record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
+///
+/// @param usedBefore whether the state shows that this cluster has stored backups here
+record RepositoryOwnership(
+        BackupStore store, RepositoryLayout layout, RecordIndex index, boolean usedBefore) {
     Optional<ClusterManifest.Found> clusterManifest() throws IOException {
         try {
             return Optional.of(readManifest());
         } catch (NoSuchFileException none) {
             return Optional.empty();
-        } catch (DocumentException | UnreadableException damaged) {
+        } catch (DocumentException damaged) {
             throw unusable(damaged);
         }
     }
 
     private ClusterManifest.Found readManifest() throws IOException {
-        var json = SignedJson.read(SmallObject.read(store, layout.clusterManifest()));
+        var json = SignedJson.read(store, layout.clusterManifest());
         return new ClusterManifest.Found(json.as(ClusterManifest.class), json.signatureStatus());
     }
 
@@ -83,7 +86,7 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
                     .map(problem -> new Unreadable(layout.clusterManifest(), problem));
         } catch (NoSuchFileException none) {
             return Optional.empty();
-        } catch (DocumentException | UnreadableException damaged) {
+        } catch (DocumentException damaged) {
             return Optional.of(
                     new Unreadable(
                             layout.clusterManifest(), "cannot be read: " + damaged.getMessage()));
@@ -101,7 +104,9 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
             untrusted = requireOwner(clusterManifest.uid(), key.verifyingKey());
         }
         if (untrusted.isPresent()
-                || !clusterManifest().orElseThrow().manifest().sameContentAs(clusterManifest)) {
+                || readableManifest()
+                        .filter(found -> found.manifest().sameContentAs(clusterManifest))
+                        .isEmpty()) {
             store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
         }
         return untrusted;
@@ -111,32 +116,48 @@ record RepositoryOwnership(BackupStore store, RepositoryLayout layout) {
     /// only if no backup is signed by this cluster. Without `cluster.json`, the backups decide.
     Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
         new Successions(store, layout).requireCurrent(own);
-        var untrusted = untrustedClusterManifest(own);
-        if (untrusted.isPresent() || store.find(layout.clusterManifest()).isEmpty()) {
-            var all = new CatalogReader(store, layout, Optional.of(own)).read().backups();
-            if (all.stream().noneMatch(at -> at.signatureStatus().isSignedBy(own))) {
-                (isOverwritten() ? Optional.<ClusterManifest.Found>empty() : clusterManifest())
-                        .map(found -> Stream.of(found.manifest().uid()))
-                        .orElseGet(() -> all.stream().map(at -> at.manifest().clusterUid()))
-                        .filter(other -> !other.equals(uid))
-                        .findFirst()
-                        .ifPresent(other -> refuse(other, uid));
-            }
+        Optional<Unreadable> untrusted = Optional.empty();
+        boolean claimed;
+        try {
+            untrusted = untrustedClusterManifest(own);
+            claimed = untrusted.isEmpty() && store.find(layout.clusterManifest()).isPresent();
+        } catch (UnreadableException _) {
+            claimed = false;
+        }
+        if (!claimed) {
+            requireNoOtherOwner(uid, own);
         }
         return untrusted;
     }
 
-    /// Garbage claims nothing. A document in a newer format, or one that the store does not return,
-    /// may be another cluster's.
-    private boolean isOverwritten() throws IOException {
+    private void requireNoOtherOwner(String uid, VerifyingKey own) throws IOException {
+        var backups = new CatalogReader(store, layout, Optional.of(own), index).read().backups();
+        if (backups.stream().anyMatch(backup -> backup.signatureStatus().isSignedBy(own))) {
+            return;
+        }
+        var owners = backups.stream().map(backup -> backup.manifest().clusterUid()).toList();
+        if (!claimsNothing()) {
+            owners = clusterManifest().map(found -> List.of(found.manifest().uid())).orElse(owners);
+        }
+        for (var owner : owners) {
+            if (!owner.equals(uid)) {
+                refuse(owner, uid);
+            }
+        }
+    }
+
+    /// Garbage claims nothing. A document in a newer format may be another cluster's. So may one
+    /// that the store does not return, unless this cluster has used the folder before.
+    private boolean claimsNothing() throws IOException {
         try {
             return readableManifest().isEmpty()
-                    && !(SignedJson.read(SmallObject.read(store, layout.clusterManifest()))
-                                    .signatureStatus()
+                    && !(SignedJson.read(store, layout.clusterManifest()).signatureStatus()
                             instanceof SignatureStatus.Signed);
         } catch (DocumentException _) {
             return true;
-        } catch (NoSuchFileException | UnreadableException _) {
+        } catch (UnreadableException _) {
+            return usedBefore;
+        } catch (NoSuchFileException _) {
             return false;
         }
     }

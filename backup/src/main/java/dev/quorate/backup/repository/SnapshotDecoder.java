@@ -2,7 +2,6 @@ package dev.quorate.backup.repository;
 
 import com.github.luben.zstd.ZstdIOException;
 import com.github.luben.zstd.ZstdInputStream;
-import com.google.common.io.ByteStreams;
 
 import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Manifest;
@@ -13,7 +12,6 @@ import dev.quorate.backup.format.DigestingInput;
 import dev.quorate.backup.format.ReadAhead;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
-import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
@@ -60,11 +58,9 @@ final class SnapshotDecoder {
         this.identities = identities;
     }
 
-    /// Reads at most one byte past the expected size, because a store could return unlimited data.
     private DigestingInput stored(TransferListener listener) throws IOException {
         return new DigestingInput(
-                ByteStreams.limit(StoredInput.open(store, data, 0), manifest.stored().bytes() + 1),
-                listener);
+                StoredInput.open(store, data, manifest.stored().bytes()), listener);
     }
 
     /// Checks the digest of the stored object, which needs no identity.
@@ -76,8 +72,6 @@ final class SnapshotDecoder {
                     : Optional.of(BackupCorruption.of(data, difference(actual, manifest.stored())));
         } catch (NoSuchFileException gone) {
             return Optional.of(BackupCorruption.of(data, "object not found"));
-        } catch (UnreadableException lost) {
-            return Optional.of(BackupCorruption.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 
@@ -133,8 +127,6 @@ final class SnapshotDecoder {
             return broken.map(problem -> BackupCorruption.of(data, problem));
         } catch (NoSuchFileException gone) {
             return Optional.of(BackupCorruption.of(data, "object not found"));
-        } catch (UnreadableException lost) {
-            return Optional.of(BackupCorruption.of(data, "cannot be read: " + lost.getMessage()));
         }
     }
 

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.CatalogReader;
+import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
@@ -36,13 +37,11 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     public record Stored(int format, List<String> predecessors) {}
 
     /// The claim that a key was replaced.
-    ///
-    /// @param successor the fingerprint of the new key according to the store, or `unknown`
-    public record Replacement(ObjectKey record, String successor) {
-        /// Describes the claim for the operator.
+    public record Replacement(ObjectKey record) {
+        /// Describes the claim for the operator. It does not name the new key, which may be an
+        /// attacker's.
         public String text() {
-            return "another manager took over the backups with a new signing key (%s)"
-                    .formatted(successor);
+            return "another manager took over the backups with a new signing key";
         }
 
         /// Returns the remedy for a forged record.
@@ -56,10 +55,17 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     /// empty if none of them has signed anything in the repository.
     public Optional<VerifyingKey> trust(List<String> fingerprints) throws IOException {
         var signers = successors(key -> fingerprints.contains(key.fingerprint()));
-        new RepositoryOwnership(store, layout).signer().ifPresent(signers::add);
+        new RepositoryOwnership(store, layout, RecordIndex.none(store, layout), false)
+                .signer()
+                .ifPresent(signers::add);
         if (!signers.stream().map(VerifyingKey::fingerprint).toList().containsAll(fingerprints)) {
             signers.addAll(
-                    new CatalogReader(store, layout, Optional.empty()).signers(fingerprints));
+                    new CatalogReader(store, layout, Optional.empty())
+                            .signers(
+                                    fingerprints,
+                                    signers.stream()
+                                            .map(VerifyingKey::fingerprint)
+                                            .noneMatch(fingerprints::contains)));
         }
         return signers.stream()
                 .filter(signer -> fingerprints.contains(signer.fingerprint()))
@@ -78,7 +84,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         try (var objects = store.list(layout.successions())) {
             ConcurrentReads.forEach(
                     objects,
-                    object -> successor(object.key()).filter(wanted),
+                    object -> readableSuccessor(object.key()).filter(wanted),
                     found ->
                             found.ifPresent(key ->
                                     successors.merge(
@@ -89,18 +95,23 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         return new ArrayList<>(successors.values());
     }
 
+    private Optional<VerifyingKey> readableSuccessor(ObjectKey record) throws IOException {
+        try {
+            return successor(record);
+        } catch (UnreadableException _) {
+            return Optional.empty();
+        }
+    }
+
     /// Returns the signer of a record with its predecessors, or empty if the record is invalid.
     private Optional<VerifyingKey> successor(ObjectKey record) throws IOException {
         try {
-            var json = SignedJson.read(SmallObject.read(store, record));
+            var json = SignedJson.read(store, record);
             var earlier = json.as(Stored.class).predecessors().stream().map(VerifyingKey::parse);
             return json.signatureStatus() instanceof SignatureStatus.Signed(var signer)
                     ? Optional.of(signer.succeeding(earlier.toList()))
                     : Optional.empty();
-        } catch (NoSuchFileException
-                | DocumentException
-                | UnreadableException
-                | IllegalArgumentException invalid) {
+        } catch (NoSuchFileException | DocumentException | IllegalArgumentException invalid) {
             return Optional.empty();
         }
     }
@@ -110,17 +121,23 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     public Optional<Replacement> replacement(VerifyingKey trusted) throws IOException {
         for (var key : trusted.accepted()) {
             var record = layout.succession(key);
-            if (store.find(record).isPresent()) {
-                var successor = successor(record);
-                if (successor
-                        .filter(next -> trusted.accepts(next) && next.predecessors().contains(key))
-                        .isEmpty()) {
-                    var name = successor.map(VerifyingKey::fingerprint).orElse("unknown");
-                    return Optional.of(new Replacement(record, name));
-                }
+            if (store.find(record).isPresent() && !isOwnSuccession(key, trusted)) {
+                return Optional.of(new Replacement(record));
             }
         }
         return Optional.empty();
+    }
+
+    private boolean isOwnSuccession(VerifyingKey replaced, VerifyingKey trusted)
+            throws IOException {
+        try {
+            return successor(layout.succession(replaced))
+                    .filter(next -> trusted.accepts(next) && next.predecessors().contains(replaced))
+                    .isPresent();
+        } catch (UnreadableException _) {
+            // Each predecessor has a record, and the current key has none until it is replaced.
+            return trusted.predecessors().contains(replaced);
+        }
     }
 
     /// @throws OperatorException [Failure#REFUSED] if another key has replaced this one

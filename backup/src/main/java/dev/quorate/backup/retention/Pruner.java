@@ -5,12 +5,14 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.StoredHistory;
@@ -162,6 +164,7 @@ public final class Pruner {
     /// @throws OperatorException [ErrorCode#HISTORY_FORKED] until an operator has chosen a branch
     private StoredHistory mainHistory() throws IOException {
         var stored = StoredHistory.read(backups, log, key.verifyingKey());
+        stored.requireKnownLineages("cannot prune");
         var branches = Branches.of(stored);
         var ownLineage = Optional.<LineageId>empty();
         if (state.isPresent()) {
@@ -320,9 +323,11 @@ public final class Pruner {
             }
             for (var entry : segments.orElse(List.of())) {
                 var problem =
-                        intact.contains(entry) ? Optional.empty() : log.inspect(entry, directory);
+                        intact.contains(entry)
+                                ? Optional.<String>empty()
+                                : problemOf(entry, directory);
                 if (problem.isPresent()) {
-                    corrupt.put(snapshot, entry.key() + " " + problem.get());
+                    corrupt.put(snapshot, problem.get());
                     break;
                 }
                 intact.add(entry);
@@ -336,14 +341,10 @@ public final class Pruner {
             if (!backups.decryptable(base)) {
                 // Without an identity, the matching digests take the place of the replay.
                 before.pass();
-                var damage =
-                        backups.inspect(
-                                base,
-                                VerificationLevel.CHECKSUM,
-                                directory,
-                                TransferListener.none());
-                damage.ifPresent(found ->
-                        group.getValue().forEach(snapshot -> corrupt.put(snapshot, found.text())));
+                problemOf(base, directory)
+                        .ifPresent(problem ->
+                                group.getValue()
+                                        .forEach(snapshot -> corrupt.put(snapshot, problem)));
                 continue;
             }
             var events = new LogEventSource(log, catalog, base.lineage(), directory);
@@ -352,6 +353,26 @@ public final class Pruner {
             }
         }
         return corrupt;
+    }
+
+    private Optional<String> problemOf(LogCatalog.Entry entry, ScratchDirectory directory)
+            throws IOException {
+        try {
+            return log.inspect(entry, directory).map(damage -> entry.key() + " " + damage);
+        } catch (UnreadableException failure) {
+            return Optional.of(failure.problem());
+        }
+    }
+
+    private Optional<String> problemOf(Manifest base, ScratchDirectory directory)
+            throws IOException, InterruptedException {
+        try {
+            return backups.inspect(
+                            base, VerificationLevel.CHECKSUM, directory, TransferListener.none())
+                    .map(BackupCorruption::text);
+        } catch (UnreadableException failure) {
+            return Optional.of(failure.problem());
+        }
     }
 
     /// Compares every snapshot, because a match says nothing about the earlier ones: a wrong value

@@ -6,7 +6,6 @@ import dev.quorate.backup.log.segment.ChainHash;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.LogPosition;
 import dev.quorate.backup.log.segment.RevisionCheck;
-import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
@@ -28,7 +27,7 @@ public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
 
     /// @param key the chain key, or [ChainKey#NONE] if unknown
     /// @param file a temporary file that this method creates and deletes
-    /// @return empty if the segment is corrupt or has a different chain key
+    /// @return empty if the segment is corrupt or unreadable, or has a different chain key
     public static Optional<ArchiveEnd> of(
             ChangeLog log, LogCatalog.Entry newest, ChainKey key, Path file) throws IOException {
         var segment = newest.segment();
@@ -36,15 +35,8 @@ public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
         if (own.id() != segment.chain()) {
             return Optional.empty();
         }
-        try {
-            return Optional.of(
-                    new ArchiveEnd(
-                            log.beforeLast(newest, file),
-                            new LogPosition(newest.lineage(), newest.last(), segment.after()),
-                            own));
-        } catch (SegmentException damaged) {
-            return Optional.empty();
-        }
+        var last = new LogPosition(newest.lineage(), newest.last(), segment.after());
+        return log.beforeLast(newest, file).map(before -> new ArchiveEnd(before, last, own));
     }
 
     /// Returns whether a snapshot has different events at this revision. Returns false if the

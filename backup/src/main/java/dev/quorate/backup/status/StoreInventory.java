@@ -8,6 +8,9 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.UnreadObjects;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -36,6 +39,7 @@ import java.util.TreeSet;
 /// @param missing what earlier scans found, Quorate has not pruned, and the last scan did not find
 /// @param watermark the end of the archive before the last scan
 /// @param newest the data of the newest backup, for a cheap check between scans
+/// @param unread present if the store did not return some objects. They are still expected.
 public record StoreInventory(
         int format,
         String store,
@@ -45,7 +49,8 @@ public record StoreInventory(
         Contents found,
         Contents missing,
         Optional<ArchiveWatermark> watermark,
-        Optional<Sample> newest) {
+        Optional<Sample> newest,
+        Optional<Unread> unread) {
     private static final int FORMAT = 1;
     private static final int EXAMPLES = 4;
 
@@ -60,6 +65,9 @@ public record StoreInventory(
             return Range.closedOpen(first, last + 1);
         }
     }
+
+    /// Describes the objects that a scan could not read.
+    public record Unread(String problem, String remedy) {}
 
     /// An object and its size.
     public record Sample(String key, long bytes) {}
@@ -107,12 +115,54 @@ public record StoreInventory(
             for (var run : log.runs()) {
                 runs.add(new Revisions(run.lineage().text(), run.first(), run.last()));
             }
+            var unread = catalog.unread().and(log.unread());
+            if (last.isPresent()) {
+                unread.backups().stream()
+                        .map(BackupId::toString)
+                        .filter(last.get().found().objects()::contains)
+                        .forEach(objects::add);
+                runs.addAll(expectedButUnread(last.get(), unread));
+            }
             var found = new Contents(objects, runs);
             var missing = last.isEmpty() ? Contents.NONE : missing(last.get(), found, log.gaps());
             var intactAt = missing.equals(Contents.NONE) ? at : last.orElseThrow().intactAt();
             var protection = source.protection();
             return new StoreInventory(
-                    FORMAT, store, at, intactAt, protection, found, missing, watermark, newest);
+                    FORMAT,
+                    store,
+                    at,
+                    intactAt,
+                    protection,
+                    found,
+                    missing,
+                    watermark,
+                    newest,
+                    unread.any()
+                            ? Optional.of(new Unread(unread.text(), unread.remedy()))
+                            : Optional.empty());
+        }
+
+        private List<Revisions> expectedArchive(StoreInventory before) {
+            var expected = new ArrayList<>(before.found().archive());
+            if (watermark.isPresent() && !watermark.equals(before.watermark())) {
+                var end = watermark.get();
+                expected.add(new Revisions(end.lineage(), end.revision(), end.revision()));
+            }
+            return expected;
+        }
+
+        private List<Revisions> expectedButUnread(StoreInventory before, UnreadObjects unread) {
+            var both = new ArrayList<Revisions>();
+            for (var expected : expectedArchive(before)) {
+                for (var named : unread.revisions(new LineageId(expected.lineage()))) {
+                    long first = Math.max(expected.first(), named.first());
+                    long end = Math.min(expected.last(), named.last());
+                    if (first <= end) {
+                        both.add(new Revisions(expected.lineage(), first, end));
+                    }
+                }
+            }
+            return both;
         }
 
         private Contents missing(StoreInventory before, Contents now, List<Gap> gaps)
@@ -120,12 +170,8 @@ public record StoreInventory(
             var objects = before.expected();
             now.objects().forEach(objects::remove);
             pruned(state).forEach(objects::remove);
-            var expected = new ArrayList<>(before.found().archive());
+            var expected = expectedArchive(before);
             expected.addAll(before.missing().archive());
-            if (watermark.isPresent() && !watermark.equals(before.watermark())) {
-                var end = watermark.get();
-                expected.add(new Revisions(end.lineage(), end.revision(), end.revision()));
-            }
             var explained = new ArrayList<>(now.archive());
             for (var gap : gaps.stream().filter(Gap::intended).toList()) {
                 explained.add(new Revisions(gap.lineage().text(), gap.first(), gap.last()));
@@ -196,7 +242,7 @@ public record StoreInventory(
         var none = Contents.NONE;
         var next =
                 new StoreInventory(
-                        FORMAT, store, at, at, protection, found, none, watermark, newest);
+                        FORMAT, store, at, at, protection, found, none, watermark, newest, unread);
         file(state).write(next);
     }
 

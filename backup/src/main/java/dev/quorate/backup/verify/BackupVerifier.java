@@ -83,6 +83,8 @@ public final class BackupVerifier {
     /// @param wanted [VerificationLevel#CHECKSUM], [VerificationLevel#STRUCTURE] or
     ///   [VerificationLevel#HASHKV]; without an identity, an encrypted backup reaches only
     ///   `checksum`
+    /// @throws dev.quorate.backup.format.UnreadableException if the store does not return the
+    ///   backup; nothing is recorded then
     public Verdict verify(
             Backup backup,
             VerificationLevel wanted,

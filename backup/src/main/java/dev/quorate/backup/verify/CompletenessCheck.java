@@ -36,10 +36,12 @@ record CompletenessCheck(
         window.missing().stream()
                 .filter(range ->
                         range.reasons().isEmpty() && archivedBefore(range) && !awaited(range))
+                .filter(range -> !mayBeUnread(range))
                 .forEach(range -> problems.add(missing(range)));
         var cutOff = log.runsMissingStart(known.chains());
         cutOff.stream()
                 .filter(run -> problems.stream().noneMatch(problem -> touches(problem, run)))
+                .filter(run -> !log.unread().hasRevision(run.lineage(), run.first() - 1))
                 .forEach(run -> problems.add(cutOff(run)));
         log.runs().stream()
                 .filter(run -> !cutOff.contains(run) && !log.continuesAnotherStore(run))
@@ -74,6 +76,15 @@ record CompletenessCheck(
                                 && range.first() > due.kept()
                                 && range.first() <= due.start() + 1)
                 .isPresent();
+    }
+
+    /// Returns whether an object that the store did not return may have these revisions, or explain
+    /// their absence.
+    private boolean mayBeUnread(MissingRange range) {
+        return log.unread().hasRevision(range.lineage(), range.first())
+                || log.unread().hasRevision(range.lineage(), range.first() - 1)
+                || backups.unread().backups().stream()
+                        .anyMatch(id -> id.revision() >= range.first() - 1);
     }
 
     /// Revisions between snapshots taken before archiving started do not count as missing.
@@ -131,7 +142,7 @@ record CompletenessCheck(
             return List.of();
         }
         return window.missingFrom(revisions).stream()
-                .filter(range -> !log.explains(range) && !awaited(range))
+                .filter(range -> !log.explains(range) && !awaited(range) && !mayBeUnread(range))
                 .map(range ->
                         new RepositoryProblem(
                                 place(range.lineage()),
@@ -152,6 +163,7 @@ record CompletenessCheck(
     private void checkWatermark(List<RepositoryProblem> problems) {
         known.watermark()
                 .backup()
+                .filter(id -> !backups.unread().backups().contains(id))
                 .filter(id ->
                         backups.backups().stream()
                                 .noneMatch(at ->
@@ -168,7 +180,9 @@ record CompletenessCheck(
                 .archived()
                 .ifPresent(watermark -> {
                     long last = log.lastRevision(watermark.lineage());
-                    if (last < watermark.revision()) {
+                    if (last < watermark.revision()
+                            && !log.unread()
+                                    .hasRevision(watermark.lineage(), watermark.revision())) {
                         var lost = "the end of the archive is missing";
                         problems.add(
                                 new RepositoryProblem(

@@ -6,6 +6,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -79,6 +80,8 @@ final class HashKvVerifier {
             // The segment check reports the details.
             return new Answer.Unknown(
                     "a segment after the snapshot cannot be read: %s".formatted(lost.getMessage()));
+        } catch (UnreadableException failure) {
+            return new Answer.Unknown(failure.problem());
         } catch (OperatorException refused) {
             if (refused.failure() != Failure.WRONG_KEY) {
                 throw refused;

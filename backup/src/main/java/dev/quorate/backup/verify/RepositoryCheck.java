@@ -4,10 +4,12 @@ import dev.quorate.backup.archiver.PendingBaseSnapshot;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryFindings;
@@ -40,7 +42,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Verifies all or a rotating share of a cluster's backups and segments, and checks that no object
 /// known to this manager is missing.
@@ -127,18 +128,32 @@ public final class RepositoryCheck {
         var segments = log.catalog();
         var window = RecoveryWindow.of(catalog, segments, trusted);
         var problems = new ArrayList<RepositoryProblem>();
-        var checker = verifier.with(log, segments);
-        var checked = new ArrayList<Verdict>();
-        for (var backup : due(catalog, percent)) {
-            checked.add(checker.verify(backup, level, scratch, listener));
-        }
-        var verdicts = withoutRemoved(checked);
-        var due = due(segments, percent);
-        var entries = withKnownCorrupt(due, segments);
+        var history = new StoredHistory(stored, segments, repository.lineages(trusted), trusted);
+        var unread = new UnreadObjects.Collector();
+        unread.addAll(history.unread());
+        var verdicts =
+                withoutRemoved(
+                        checkBackups(
+                                catalog, verifier.with(log, segments), level, percent, unread));
+        var entries = new ArrayList<Entry>();
         var corrupt = new LinkedHashMap<Entry, RepositoryProblem>();
-        for (var entry : entries) {
-            inspect(entry, catalog, segments, window)
-                    .ifPresent(problem -> corrupt.put(entry, problem));
+        VerificationSampler.Check<Entry> check =
+                entry -> {
+                    try {
+                        inspect(entry, catalog, segments, window)
+                                .ifPresent(problem -> corrupt.put(entry, problem));
+                        entries.add(entry);
+                        return true;
+                    } catch (UnreadableException failure) {
+                        unread.add(failure);
+                        return false;
+                    }
+                };
+        var due =
+                VerificationSampler.checkShare(
+                        inTurn(segments), entry -> entry.segment().objectBytes(), percent, check);
+        for (var entry : otherKnownCorrupt(due, segments)) {
+            check.read(entry);
         }
         var left = withoutReplaced(corrupt);
         problems.addAll(left.values());
@@ -147,11 +162,8 @@ public final class RepositoryCheck {
         problems.addAll(0, ofBackups(verdicts, catalog, segments, window));
         var completeness = new CompletenessCheck(catalog, segments, window, local, trusted);
         problems.addAll(completeness.problems());
-        problems.addAll(ofRecords());
-        problems.addAll(
-                ofHistory(
-                        new StoredHistory(stored, segments, repository.lineages(trusted), trusted),
-                        window));
+        problems.addAll(ofRecords(history, unread));
+        problems.addAll(ofHistory(history, window));
         return new VerificationReport(
                 verdicts,
                 entries.size(),
@@ -163,10 +175,13 @@ public final class RepositoryCheck {
                         + entries.stream().mapToLong(at -> at.segment().objectBytes()).sum(),
                 problems,
                 completeness.awaited(),
-                good(stored, segments, verdicts));
+                good(stored, segments, verdicts),
+                unread.result());
     }
 
     /// Verifies a single backup.
+    ///
+    /// @throws UnreadableException if the store does not return it
     public VerificationReport one(Backup backup, VerificationLevel level)
             throws IOException, InterruptedException {
         var stored = repository.catalog();
@@ -178,8 +193,9 @@ public final class RepositoryCheck {
                         verifier.with(log, segments)
                                 .verify(backup.assumingComplete(), level, scratch, listener));
         var problems = new ArrayList<>(ofBackups(verdicts, catalog, segments, window));
+        var unread = new UnreadObjects.Collector();
         repository
-                .untrustedRecords(trusted, backup.manifest())
+                .untrustedRecords(trusted, backup.manifest(), unread)
                 .forEach(untrusted -> problems.add(RepositoryProblem.of(untrusted)));
         return new VerificationReport(
                 verdicts,
@@ -187,50 +203,66 @@ public final class RepositoryCheck {
                 backup.manifest().stored().bytes(),
                 problems,
                 List.of(),
-                good(stored, segments, verdicts));
+                good(stored, segments, verdicts),
+                unread.result());
     }
 
-    /// Selects the backups to verify. Untrusted backups can claim any size and age, so they do not
-    /// count toward the share. They are reported every time, without reading their data.
-    private List<Backup> due(Catalog catalog, int percent) {
-        var due =
-                VerificationSampler.first(
-                        catalog.backups().stream()
-                                .filter(this::ours)
-                                .sorted(Comparator.comparing(Backup::checkedAt))
-                                .toList(),
-                        backup -> backup.manifest().stored().bytes(),
-                        percent);
-        return Stream.concat(
-                        due.stream(), catalog.backups().stream().filter(backup -> !ours(backup)))
-                .toList();
+    /// Verifies a share of the backups. Untrusted backups can claim any size and age, so they do
+    /// not count toward the share. They are reported every time, without reading their data.
+    private List<Verdict> checkBackups(
+            Catalog catalog,
+            BackupVerifier checker,
+            VerificationLevel level,
+            int percent,
+            UnreadObjects.Collector unread)
+            throws IOException, InterruptedException {
+        var verdicts = new ArrayList<Verdict>();
+        var own =
+                catalog.backups().stream()
+                        .filter(this::ours)
+                        .sorted(Comparator.comparing(Backup::checkedAt))
+                        .toList();
+        VerificationSampler.checkShare(
+                own,
+                backup -> backup.manifest().stored().bytes(),
+                percent,
+                backup -> {
+                    try {
+                        verdicts.add(checker.verify(backup, level, scratch, listener));
+                        return true;
+                    } catch (UnreadableException failure) {
+                        unread.add(failure);
+                        return false;
+                    }
+                });
+        for (var backup : catalog.backups()) {
+            if (!ours(backup)) {
+                verdicts.add(checker.verify(backup, level, scratch, listener));
+            }
+        }
+        return verdicts;
     }
 
     private boolean ours(Backup backup) {
         return backup.signatureStatus().isSignedBy(trusted);
     }
 
-    private List<Entry> due(LogCatalog segments, int percent) throws IOException {
+    private List<Entry> inTurn(LogCatalog segments) throws IOException {
         var sorted = segments.segments().stream().sorted(Comparator.comparing(Entry::key)).toList();
-        var rotated =
-                local.cursorFile().isPresent() && Files.exists(local.cursorFile().get())
-                        ? VerificationSampler.rotateAfter(
-                                sorted,
-                                entry -> entry.key().text(),
-                                Files.readString(local.cursorFile().get()).strip())
-                        : sorted;
-        return VerificationSampler.first(rotated, entry -> entry.segment().objectBytes(), percent);
+        return local.cursorFile().isPresent() && Files.exists(local.cursorFile().get())
+                ? VerificationSampler.rotateAfter(
+                        sorted,
+                        entry -> entry.key().text(),
+                        Files.readString(local.cursorFile().get()).strip())
+                : sorted;
     }
 
-    /// Adds the segments that were corrupt last time. Their regular turn could be days away, and
-    /// the recovery window still includes their revisions.
-    private List<Entry> withKnownCorrupt(List<Entry> due, LogCatalog segments) throws IOException {
+    /// Returns the other segments that were corrupt last time. Their regular turn could be days
+    /// away, and the recovery window still includes their revisions.
+    private List<Entry> otherKnownCorrupt(List<Entry> due, LogCatalog segments) throws IOException {
         var corrupt = knownCorrupt();
-        return Stream.concat(
-                        due.stream(),
-                        segments.segments().stream()
-                                .filter(entry -> corrupt.contains(entry.key().text())))
-                .distinct()
+        return segments.segments().stream()
+                .filter(entry -> corrupt.contains(entry.key().text()) && !due.contains(entry))
                 .toList();
     }
 
@@ -411,13 +443,22 @@ public final class RepositoryCheck {
     }
 
     /// Reports untrusted cluster and lineage manifests, verification records and escrow objects.
-    private List<RepositoryProblem> ofRecords() throws IOException {
+    private List<RepositoryProblem> ofRecords(StoredHistory history, UnreadObjects.Collector unread)
+            throws IOException {
         options.before().pass();
-        var untrusted = new ArrayList<>(repository.lineages(trusted).untrusted());
-        untrusted.addAll(repository.untrustedRecords(trusted));
-        repository.untrustedClusterManifest(trusted).ifPresent(untrusted::add);
+        var untrusted = new ArrayList<>(history.lineages().untrusted());
+        untrusted.addAll(repository.untrustedRecords(trusted, unread));
+        try {
+            repository.untrustedClusterManifest(trusted).ifPresent(untrusted::add);
+        } catch (UnreadableException failure) {
+            unread.add(failure);
+        }
         if (local.state().isPresent()) {
-            repository.escrow().foreign(local.state().get()).ifPresent(untrusted::add);
+            try {
+                repository.escrow().foreign(local.state().get()).ifPresent(untrusted::add);
+            } catch (UnreadableException failure) {
+                unread.add(failure);
+            }
         }
         return untrusted.stream().map(RepositoryProblem::of).toList();
     }

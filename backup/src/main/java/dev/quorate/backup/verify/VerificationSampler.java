@@ -1,5 +1,6 @@
 package dev.quorate.backup.verify;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -12,20 +13,35 @@ final class VerificationSampler {
 
     private VerificationSampler() {}
 
+    /// Verifies one object.
+    @FunctionalInterface
+    interface Check<T> {
+        /// @return false if the store did not return the object
+        boolean read(T object) throws IOException, InterruptedException;
+    }
+
+    /// Checks objects until their size reaches the share. Unread objects do not count, because
+    /// those in cold storage would use up every share.
+    ///
     /// @param objects the objects in order of priority
-    static <T> List<T> first(List<T> objects, ToLongFunction<T> bytes, int percent) {
+    /// @return the objects that were tried
+    static <T> List<T> checkShare(
+            List<T> objects, ToLongFunction<T> bytes, int percent, Check<T> check)
+            throws IOException, InterruptedException {
         long all = objects.stream().mapToLong(bytes).sum();
         long wanted = Math.ceilDiv(all * percent, ALL_PERCENT);
-        var chosen = new ArrayList<T>();
+        var tried = new ArrayList<T>();
         long sum = 0;
         for (var one : objects) {
             if (sum >= wanted) {
                 break;
             }
-            chosen.add(one);
-            sum += bytes.applyAsLong(one);
+            tried.add(one);
+            if (check.read(one)) {
+                sum += bytes.applyAsLong(one);
+            }
         }
-        return chosen;
+        return tried;
     }
 
     /// Rotates the list so that it starts after the last verified object.

@@ -27,6 +27,7 @@ import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
@@ -98,7 +99,7 @@ class ArchiveInterruptionTest {
                                 new StoredClusterState(root),
                                 () -> {},
                                 ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(50), 1 << 20),
-                                () -> Instant.now().plus(skipped),
+                                Clock.of(() -> Instant.now().plus(skipped)),
                                 new WriterId("0a0b0c0d", "ops1")));
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Deadline;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
@@ -126,7 +127,7 @@ class ClusterSamplerTest {
                         ArchiveSettings.DEFAULT.withPolling(
                                 Duration.ofMillis(1), Duration.ofDays(1)),
                         progress,
-                        InstantSource.system());
+                        Clock.of(InstantSource.system()));
         var thread = begin(sampler::run);
         try {
             Deadline.after(Duration.ofSeconds(30)).await(() -> progress.rollback().isPresent());
@@ -172,7 +173,7 @@ class ClusterSamplerTest {
                         ArchiveSettings.DEFAULT.withPolling(
                                 Duration.ofMillis(1), Duration.ofDays(1)),
                         progress,
-                        InstantSource.system());
+                        Clock.of(InstantSource.system()));
 
         var threads = List.of(begin(sampler::run), begin(sampler::runForUsers));
         try {

@@ -21,6 +21,7 @@ import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
@@ -128,7 +129,7 @@ class LeftoverSegmentsTest {
                         new StoredClusterState(root),
                         () -> {},
                         ArchiveSettings.DEFAULT,
-                        InstantSource.fixed(Instant.EPOCH),
+                        Clock.of(InstantSource.fixed(Instant.EPOCH)),
                         new WriterId("0a0b0c0d", "ops1"));
         var start = new ResumePointResolver(setup, spool, new ArchiverProgress(spool)).resume();
         assertThat(start.position().revision()).isEqualTo(100);

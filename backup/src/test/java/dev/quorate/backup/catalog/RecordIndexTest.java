@@ -3,6 +3,7 @@ package dev.quorate.backup.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
@@ -135,6 +136,39 @@ class RecordIndexTest {
 
         assertThat(damage.orElseThrow().text()).contains("manifest.json");
         assertThat(owner().catalog().backups()).hasSize(HOURS - 1);
+    }
+
+    @Test
+    void verificationRequiresTheTrustedKeyBehindTheIndex() throws Exception {
+        var manifest = history.snapshots.getFirst();
+        var file = stored.file(manifest, "manifest.json");
+        var modified = Files.getLastModifiedTime(file);
+        StoredCluster.replace(file, SignedJson.write(manifest, SigningKey.create()));
+        Files.setLastModifiedTime(file, modified);
+
+        var damage =
+                owner().inspect(
+                                manifest,
+                                VerificationLevel.CHECKSUM,
+                                ScratchDirectory.at(root.resolve("scratch")),
+                                TransferListener.none());
+
+        assertThat(damage.orElseThrow().text()).contains("manifest.json");
+    }
+
+    @Test
+    void ignoresACopyThatAnotherKeyHasSigned() throws Exception {
+        var manifest = history.snapshots.getFirst();
+        var key =
+                new RepositoryLayout(GoldenBackup.CLUSTER)
+                        .manifest(manifest.lineage(), manifest.id());
+        var pass = owner().index().read();
+        pass.keep(
+                stored.store.find(key).orElseThrow(),
+                SignedJson.write(manifest, SigningKey.create()));
+        pass.save();
+
+        assertThat(read(owner())).containsExactly(key.text());
     }
 
     @Test

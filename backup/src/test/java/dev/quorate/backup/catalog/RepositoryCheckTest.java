@@ -138,13 +138,11 @@ class RepositoryCheckTest {
                         FaultyObjectStore.unreadable(stored.store, segment, 0))) {
             var findings = stored.verify(lost, HighWatermark.NONE, Optional.empty(), 100);
 
-            assertThat(findings.problems())
-                    .as(lost.toString())
-                    .anySatisfy(problem ->
-                            assertThat(problem.problem())
-                                    .contains("cannot be read: byte ")
-                                    .endsWith("Input/output error"));
-            assertThat(findings.verdicts()).hasSize(2);
+            assertThat(findings.problems()).as(lost.toString()).isEmpty();
+            assertThat(findings.unread().text())
+                    .startsWith("cannot read prod/")
+                    .endsWith("Input/output error");
+            assertThat(findings.verdicts().size() + findings.segments()).isEqualTo(9);
             assertThat(findings.good()).contains(second.id());
         }
     }
@@ -162,12 +160,8 @@ class RepositoryCheckTest {
         var lineages = backups.lineages(stored.key.verifyingKey());
         assertThat(lineages.current(lineage)).isEqualTo(lineage);
         assertThat(lineages.manifest(lineage)).isEmpty();
-        assertThat(stored.verify(lost, HighWatermark.NONE, Optional.empty(), 100).problems())
-                .singleElement()
-                .satisfies(problem -> {
-                    assertThat(problem.object()).endsWith(card);
-                    assertThat(problem.problem()).startsWith("cannot be read: byte 0");
-                });
+        assertThat(stored.verify(lost, HighWatermark.NONE, Optional.empty(), 100).unread().text())
+                .contains(card);
     }
 
     @Test
@@ -220,8 +214,7 @@ class RepositoryCheckTest {
     }
 
     @Test
-    void suggestsAnotherBackupWhenDataIsUnreadable() throws Exception {
-        var second = stored.snapshot(NOON.plusSeconds(60));
+    void downloadOfUnreadableDataFailsWithTheErrorOfTheStore() throws Exception {
         var lost =
                 FaultyObjectStore.unreadable(stored.store, base.id().folder() + "/data.zst", 4096);
 
@@ -230,8 +223,8 @@ class RepositoryCheckTest {
                         BackupRepository.open(lost, GoldenBackup.CLUSTER)
                                 .fetch(base, root.resolve("file"), TransferListener.none()))
                 .satisfies(refusal -> {
-                    assertThat(refusal.code()).isEqualTo(ErrorCode.BACKUP_DAMAGED);
-                    assertThat(refusal.remedy()).contains(second.id().toString());
+                    assertThat(refusal.code()).isEqualTo(ErrorCode.OBJECT_UNREADABLE);
+                    assertThat(refusal.problem()).endsWith("at byte 4096: Input/output error");
                 });
     }
 
@@ -421,5 +414,17 @@ class RepositoryCheckTest {
             flip(data, at, bit);
         }
         assertThat(stored.verify().ok()).isTrue();
+    }
+
+    @Test
+    void unreadableBackupsDoNotUseUpTheShare() throws Exception {
+        var later = stored.snapshot(NOON.plusSeconds(60));
+        var lost = FaultyObjectStore.unreadable(stored.store, base.id().folder() + "/data.zst", 0);
+
+        var findings = stored.verify(lost, HighWatermark.NONE, Optional.empty(), 10);
+
+        assertThat(findings.verdicts())
+                .extracting(verdict -> verdict.backup().id())
+                .containsExactly(later.id());
     }
 }

@@ -429,7 +429,7 @@ class RepositoryTamperingTest {
                         NOON),
                 UNTRUSTED_KEY);
 
-        var findings = stored.expectProblem("not signed by the cluster's key");
+        var findings = stored.expectProblem("the document is signed by another key");
 
         assertThat(findings.problems())
                 .anySatisfy(problem -> assertThat(problem.problem()).contains("missing"));

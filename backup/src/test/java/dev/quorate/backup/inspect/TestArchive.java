@@ -4,6 +4,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -187,7 +188,7 @@ final class TestArchive {
 
     Timeline timeline(List<LineageManifest> cards, Backup... snapshots) throws IOException {
         return Timeline.of(
-                new Catalog("dev", List.of(snapshots), List.of(), List.of()),
+                new Catalog("dev", List.of(snapshots), List.of(), List.of(), UnreadObjects.NONE),
                 log.catalog(),
                 cards,
                 KEY.verifyingKey(),

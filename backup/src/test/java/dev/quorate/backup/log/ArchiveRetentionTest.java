@@ -15,7 +15,6 @@ import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.CrashingStore;
-import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.retention.RetentionPolicy;
@@ -267,12 +266,14 @@ class ArchiveRetentionTest {
                 .contains(base);
     }
 
-    /// For example, the object was moved to cold storage or part of the store was unavailable.
+    /// For example, an operator moved the object and put it back.
     @Test
-    void keepsTemporarilyUnreadableBackup() throws Exception {
+    void keepsTemporarilyMissingBackup() throws Exception {
         stored.snapshot(NOON.plusSeconds(5000));
-        var away = FaultyObjectStore.unreadable(stored.store, base.id().folder() + "/data.zst", 0);
-        stored.verify(away, HighWatermark.NONE, Optional.empty(), 100);
+        var data = stored.file(base, "data.zst");
+        var away = Files.move(data, root.resolve("away"));
+        stored.verify();
+        Files.move(away, data);
         assertThat(stored.find(base).level()).isEqualTo(VerificationLevel.CORRUPT);
 
         var plan = retention(Duration.ofSeconds(1000), NOON.plusSeconds(6000)).plan();

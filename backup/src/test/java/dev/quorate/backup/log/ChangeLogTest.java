@@ -291,8 +291,7 @@ class ChangeLogTest {
                 new Gap(Segments.LINEAGE, 50, 50, "planted", Segments.NOON), SigningKey.create());
 
         assertThat(log.catalog().gaps()).containsExactly(gap);
-        assertThat(log.catalog().unusable().getFirst().reason())
-                .contains("not signed by the cluster");
+        assertThat(log.catalog().unusable().getFirst().reason()).contains("signed by another key");
     }
 
     @Test
@@ -301,7 +300,7 @@ class ChangeLogTest {
         put(START, 10);
         var newest = log.newest(Segments.LINEAGE).orElseThrow();
 
-        assertThat(log.beforeLast(newest, root.resolve("file"))).isEqualTo(nine.end().hash());
+        assertThat(log.beforeLast(newest, root.resolve("file"))).contains(nine.end().hash());
         assertThat(root.resolve("file")).doesNotExist();
     }
 }

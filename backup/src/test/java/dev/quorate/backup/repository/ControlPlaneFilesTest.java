@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.copy.RepositoryCopy;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -148,7 +149,8 @@ public class ControlPlaneFilesTest {
                 .containsExactly(genuine);
         assertThat(
                         BackupRepository.open(saved.store(), "prod")
-                                .untrustedRecords(KEY.verifyingKey()))
+                                .untrustedRecords(
+                                        KEY.verifyingKey(), new UnreadObjects.Collector()))
                 .hasSize(1);
     }
 

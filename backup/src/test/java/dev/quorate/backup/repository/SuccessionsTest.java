@@ -78,7 +78,8 @@ class SuccessionsTest {
 
         assertThat(lastRevision(trust(first))).isEqualTo(oldest.revision() + 20);
         assertThat(stored.backups.successions().replacement(trust(first)).orElseThrow().text())
-                .contains(second.verifyingKey().fingerprint());
+                .contains("another manager took over")
+                .doesNotContain("SHA256:");
         assertThat(lastRevision(trust(first, second))).isEqualTo(oldest.revision() + 40);
         assertThat(stored.backups.successions().replacement(trust(first, second))).isEmpty();
     }

@@ -2,6 +2,7 @@ package dev.quorate.backup.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
@@ -56,6 +57,7 @@ class SegmentRetentionPlanTest {
                         0,
                         at,
                         at,
+                        at,
                         AuthState.UNKNOWN,
                         List.of(),
                         100,
@@ -76,7 +78,15 @@ class SegmentRetentionPlanTest {
         for (int number = 1; number <= DAYS; number++) {
             day(number, DAYS - number - (number == wrong ? off : 0));
         }
-        var log = new LogCatalog("dev", segments, List.of(), List.of(), List.of(), false);
+        var log =
+                new LogCatalog(
+                        "dev",
+                        segments,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        UnreadObjects.NONE);
         var start = POLICY.windowStart(backups, NOW);
         return SegmentRetentionPlan.of(POLICY, backups, log, start, NOW).removed().stream()
                 .map(entry -> entry.last() / 10)

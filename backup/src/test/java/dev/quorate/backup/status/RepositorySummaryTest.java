@@ -8,6 +8,7 @@ import dev.quorate.backup.capture.DataLossHeuristicsTest;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
@@ -51,8 +52,15 @@ class RepositorySummaryTest {
 
     private static RepositorySummary summary(Backup... backups) {
         return RepositorySummary.of(
-                new Catalog("dev", List.of(backups), List.of(), List.of()),
-                new LogCatalog("dev", List.of(), List.of(), List.of(), List.of(), false),
+                new Catalog("dev", List.of(backups), List.of(), List.of(), UnreadObjects.NONE),
+                new LogCatalog(
+                        "dev",
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        UnreadObjects.NONE),
                 OURS.verifyingKey(),
                 Optional.empty(),
                 day(99),

@@ -47,7 +47,10 @@ public final class BackupListCommand extends RepositoryCommand {
                         Text.count(catalog.orphans().size(), "object has", "objects have")
                                 + " no manifest: a backup is in progress or was interrupted.");
             }
-            return catalog.unreadable().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+            warnOf(catalog.unread());
+            return catalog.unreadable().isEmpty() && !catalog.unread().any()
+                    ? ExitCode.DONE
+                    : ExitCode.WARNINGS;
         } catch (OperatorException e) {
             var address = store.address(spec.commandLine());
             if (address.isEmpty()

@@ -5,6 +5,7 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.VerifyService;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
@@ -27,8 +28,10 @@ import java.util.regex.Pattern;
         description = {
             "Verify backups and the archive",
             "Reads the data back from the store. By default, verifies the newest backup. On a"
-                    + " mismatch, reports the object, the location and the revisions that cannot be"
-                    + " restored, and exits with code 13."
+                + " mismatch, reports the object, the location and the revisions that cannot be"
+                + " restored, and exits with code 13. An object that the store does not return is"
+                + " not marked as corrupt: the exit code is 11, or 3 if only objects in cold"
+                + " storage were left out."
         },
         footer = {
             "  quorate backup verify -c prod",
@@ -110,8 +113,19 @@ public final class BackupVerifyCommand extends RepositoryCommand {
             if (!result.report().ok() && cluster.isPresent() && cluster.get().state().writable()) {
                 services().inventory(cluster.get()).refresh(scope.address(), terminal());
             }
-            return result.report().ok() ? ExitCode.DONE : Failure.MISMATCH.exitCode();
+            warnOf(result.report().unread());
+            return exitCode(result.report());
         }
+    }
+
+    private static int exitCode(VerificationReport report) {
+        if (!report.ok()) {
+            return Failure.MISMATCH.exitCode();
+        }
+        if (report.unread().allCold()) {
+            return ExitCode.WARNINGS;
+        }
+        return report.unread().any() ? Failure.STORE_UNREACHABLE.exitCode() : ExitCode.DONE;
     }
 
     private void print(VerifyService.Result result, String cluster, boolean verified) {

@@ -33,6 +33,7 @@ public final class BackupWindowCommand extends RepositoryCommand {
             var window = services().backups(scope).window(terminal());
             terminal().print(window, output.format, this::print);
             window.unusable().forEach(object -> terminal().warning(object.warning()));
+            warnOf(window.unread());
             if (!window.branches().isEmpty() && window.latest().isEmpty()) {
                 terminal()
                         .warning(

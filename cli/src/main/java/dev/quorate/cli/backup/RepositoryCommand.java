@@ -1,6 +1,7 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -51,5 +52,13 @@ abstract class RepositoryCommand extends BaseCommand {
     /// Suggests a restore of a backup. The plan prints the complete command, with a destination.
     final void suggestRestore(String cluster, String id) {
         suggest("quorate restore plan -c %s --to-snapshot %s".formatted(cluster, id));
+    }
+
+    /// Warns that the result lacks objects that the store did not return.
+    final void warnOf(UnreadObjects unread) {
+        if (unread.any()) {
+            terminal().warning("the result is incomplete: " + unread.text());
+            terminal().next(unread.remedy());
+        }
     }
 }

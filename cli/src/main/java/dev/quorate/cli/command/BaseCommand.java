@@ -100,9 +100,7 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     /// exits with code 3.
     protected final void markIfUnverified(BackupScope scope) {
         if (!scope.verified()) {
-            markUnverified(
-                    "no signing key is trusted for cluster %s. %s"
-                            .formatted(scope.name(), scope.claimedSigner()));
+            markUnverified("no signing key is trusted for cluster %s.".formatted(scope.name()));
             terminal().next(BackupScope.TRUST_REMEDY);
         }
     }

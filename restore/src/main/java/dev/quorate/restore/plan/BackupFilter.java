@@ -15,6 +15,9 @@ import java.util.function.Predicate;
 record BackupFilter(RestorableCatalog catalog) {
     /// @throws OperatorException if no backup is usable
     void requireAny() {
+        if (catalog.usable().isEmpty()) {
+            catalog.backups().unread().requireNone("no backup can be restored now");
+        }
         if (catalog.backups().backups().isEmpty()) {
             throw ErrorCode.NO_BACKUP
                     .error(
@@ -71,10 +74,9 @@ record BackupFilter(RestorableCatalog catalog) {
 
     private OperatorException untrusted(Backup backup) {
         return switch (backup.signatureStatus()) {
-            case SignatureStatus.Signed(var signer) ->
+            case SignatureStatus.Signed _ ->
                     ErrorCode.SIGNER_NOT_KNOWN.error(
-                            "backup %s is signed by the untrusted key %s"
-                                    .formatted(backup.id(), signer.fingerprint()),
+                            "backup %s is signed by an untrusted key".formatted(backup.id()),
                             another());
             case SignatureStatus.Unsigned _ ->
                     ErrorCode.SIGNATURE_INVALID.error(

@@ -41,6 +41,11 @@ final class ChainWarnings {
                                             "archive segment has",
                                             "archive segments have")));
         }
+        if (catalog.unread().any()) {
+            warnings.add(
+                    "The plan ignores what the store did not return: %s."
+                            .formatted(catalog.unread().text()));
+        }
         var alarming = catalog.log().problems();
         if (!alarming.isEmpty()) {
             warnings.add(

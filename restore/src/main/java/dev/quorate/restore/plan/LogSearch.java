@@ -4,12 +4,16 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCursor;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 
 /// Answers queries that require reading the contents of archive segments.
 public record LogSearch(Reading reading) {
@@ -20,25 +24,17 @@ public record LogSearch(Reading reading) {
         LogCursor after(LineageId lineage, long revision) throws IOException;
     }
 
-    /// The position of a time among the revisions of a segment.
-    ///
-    /// @param last the last revision certainly committed by that time, if any
-    /// @param next the first revision that may have been committed later, if any
-    /// @param possible the number of revisions from `next` on that may also have been committed by
-    ///   then
-    record Cut(Optional<RevisionTime> last, Optional<RevisionTime> next, long possible) {}
-
-    /// Returns the time of a revision; empty if it is not archived or cannot be decrypted.
+    /// Returns the time of a revision; empty if it is not archived or cannot be read or decrypted.
     Optional<RevisionTime> revisionTime(LineageId lineage, long revision) throws IOException {
         try (var cursor = reading.after(lineage, revision - 1)) {
             return cursor.nextRevision() ? Optional.of(revisionTime(cursor)) : Optional.empty();
         } catch (OperatorException failed) {
-            return emptyIfEncrypted(failed);
+            return emptyIfInaccessible(failed);
         }
     }
 
-    private static <T> Optional<T> emptyIfEncrypted(OperatorException refusal) {
-        if (refusal.failure() == Failure.WRONG_KEY) {
+    private static <T> Optional<T> emptyIfInaccessible(OperatorException refusal) {
+        if (refusal.failure() == Failure.WRONG_KEY || refusal instanceof UnreadableException) {
             return Optional.empty();
         }
         throw refusal;
@@ -51,31 +47,29 @@ public record LogSearch(Reading reading) {
         return new RevisionTime(cursor.revision(), cursor.notBefore(), cursor.notAfter());
     }
 
-    /// @param reached a revision that the cluster had reached by that time, even if it was archived
-    ///   later
-    Cut cut(Entry segment, Instant time, long reached) throws IOException {
+    /// Returns the times of a segment's first and last revisions, and of both revisions at each
+    /// boundary.
+    ///
+    /// @param isBoundary receives each revision with the next
+    List<RevisionTime> timesAround(
+            Entry segment, BiPredicate<RevisionTime, RevisionTime> isBoundary) throws IOException {
         try (var cursor = reading.after(segment.lineage(), segment.first() - 1)) {
-            var last = Optional.<RevisionTime>empty();
-            var next = Optional.<RevisionTime>empty();
-            long possible = 0;
+            var times = new ArrayList<RevisionTime>();
+            RevisionTime previous = null;
             while (cursor.revision() < segment.last() && cursor.nextRevision()) {
-                var at = revisionTime(cursor);
-                // A revision certainly committed later is excluded anyway: a clock was behind.
-                var by = at.revision() <= reached ? at.notBefore() : at.notAfter();
-                if (next.isEmpty() && !by.isAfter(time)) {
-                    last = Optional.of(at);
-                    continue;
+                var current = revisionTime(cursor);
+                if (previous != null && isBoundary.test(previous, current)) {
+                    times.add(previous);
+                    times.add(current);
+                } else if (previous == null || current.revision() == segment.last()) {
+                    times.add(current);
                 }
-                next = next.or(() -> Optional.of(at));
-                if (at.notBefore().isAfter(time)) {
-                    break;
-                }
-                possible++;
+                previous = current;
             }
-            if (next.isEmpty() && cursor.revision() < segment.last()) {
+            if (cursor.revision() < segment.last()) {
                 throw unreadable(segment, cursor);
             }
-            return new Cut(last, next, possible);
+            return times;
         }
     }
 
@@ -121,7 +115,7 @@ public record LogSearch(Reading reading) {
             }
             return cursor.revision() < segment.last() ? Optional.empty() : Optional.of(events);
         } catch (OperatorException failed) {
-            return emptyIfEncrypted(failed);
+            return emptyIfInaccessible(failed);
         }
     }
 

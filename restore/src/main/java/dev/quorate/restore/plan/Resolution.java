@@ -7,6 +7,7 @@ import dev.quorate.Text;
 
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.Set;
 
 /// The result of resolving a target: a restore point, or the reason why there is none.
 public sealed interface Resolution {
@@ -30,7 +31,19 @@ public sealed interface Resolution {
             Optional<NearestPoint> before,
             Optional<NearestPoint> after)
             implements Resolution {
+        private static final Set<ErrorCode> CAUSED_BY_ABSENCE =
+                Set.of(
+                        ErrorCode.LATEST_NOT_RESTORABLE,
+                        ErrorCode.NO_SUCH_DELETE,
+                        ErrorCode.TARGET_IN_GAP,
+                        ErrorCode.TARGET_OUTSIDE_WINDOW);
+
         public OperatorException exception() {
+            var unread = catalog.unread();
+            if (unread.any() && CAUSED_BY_ABSENCE.contains(code)) {
+                return unread.error("the readable objects do not reach the target")
+                        .withRemedy(unread.remedy() + "\n" + remedy());
+            }
             int waiting = catalog.pendingSegments();
             return code.error(
                             waiting == 0
@@ -55,6 +68,15 @@ public sealed interface Resolution {
             var nearest = new ArrayList<String>();
             before.ifPresent(point -> nearest.add(point.asOption(several)));
             after.ifPresent(point -> nearest.add(point.asOption(several)));
+            if (code == ErrorCode.TIME_AMBIGUOUS) {
+                return "if the clock was right until it was set back, use %s\nif it had been ahead, use %s\nquorate backup log -c %s --from-revision %d --to-revision %d  # shows the changes and their recorded times"
+                        .formatted(
+                                nearest.getFirst(),
+                                nearest.getLast(),
+                                catalog.backups().cluster(),
+                                before.orElseThrow().revision(),
+                                after.orElseThrow().revision() + 1);
+            }
             var remedy =
                     nearest.isEmpty()
                             ? "quorate backup window -c " + catalog.backups().cluster()

@@ -2,6 +2,7 @@ package dev.quorate.restore.plan;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
@@ -49,6 +50,11 @@ public record RestorableCatalog(
     public RestorableCatalog without(Backup backup) {
         return new RestorableCatalog(
                 backups.without(backup), log, trusted, highest, pendingSegments);
+    }
+
+    /// Returns the objects that this catalog lacks because the store did not return them.
+    UnreadObjects unread() {
+        return backups.unread().and(log.unread());
     }
 
     /// Returns whether a backup may be selected automatically.
@@ -149,6 +155,7 @@ public record RestorableCatalog(
     /// Returns the last backup taken by this manager if it is missing from the backup store.
     Optional<BackupId> missingBackup() {
         return highest.backup()
+                .filter(id -> !backups.unread().backups().contains(id))
                 .filter(id ->
                         backups.backups().stream()
                                 .noneMatch(backup ->
@@ -158,6 +165,7 @@ public record RestorableCatalog(
     /// Returns the last revision archived by this manager if it is missing from the backup store.
     Optional<HighWatermark.Archived> missingChanges() {
         return highest.archived()
+                .filter(mark -> !log.unread().hasRevision(mark.lineage(), mark.revision()))
                 .filter(mark -> log.lastRevision(mark.lineage()) < mark.revision());
     }
 

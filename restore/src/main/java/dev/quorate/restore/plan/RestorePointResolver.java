@@ -19,6 +19,7 @@ import dev.quorate.restore.plan.TimeSearch.Found;
 import dev.quorate.restore.plan.TimeSearch.Outside;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -193,18 +194,44 @@ public record RestorePointResolver(
                 target, new Resolved(lineages.getFirst(), revision, Optional.empty(), explanation));
     }
 
-    private Resolution time(RestoreTarget.Time target) throws IOException {
+    private TimeSearch.Answer search(Instant time) throws IOException {
         // A mismatch concerns the data, not the times. The revision is refused afterward.
         var timed = catalog.withLog(catalog.log().withMismatchAllowed(true));
-        return switch (new TimeSearch(timed, log, live).at(target.at())) {
-            case Found found ->
-                    take(
-                            target,
-                            new Resolved(
-                                    found.lineage(),
-                                    found.revision(),
-                                    found.last(),
-                                    TimeExplanation.of(target.at(), found)));
+        return new TimeSearch(timed, log, live).at(time);
+    }
+
+    private Unreachable ambiguous(Instant time, TimeSearch.Ambiguous answer) {
+        long first = answer.candidates().first();
+        long last = answer.candidates().last();
+        return new Unreachable(
+                Failure.TARGET_UNREACHABLE,
+                ErrorCode.TIME_AMBIGUOUS,
+                "cannot tell which revision the cluster had at %s: the daemon's clock was set back after revision %d, so the time may mean that revision or one up to %d"
+                        .formatted(Text.exactTime(time), first, last),
+                catalog,
+                Optional.of(new NearestPoint(answer.lineage(), first, Optional.empty())),
+                Optional.of(new NearestPoint(answer.lineage(), last, Optional.empty())));
+    }
+
+    private Resolution found(RestoreTarget.Time target, Found found) throws IOException {
+        var resolution =
+                take(
+                        target,
+                        new Resolved(
+                                found.lineage(),
+                                found.revision(),
+                                found.last(),
+                                TimeExplanation.of(target.at(), found)));
+        if (resolution instanceof Chosen(var point)) {
+            return new Chosen(point.warnedBy(TimeExplanation.warnings(found)));
+        }
+        return resolution;
+    }
+
+    private Resolution time(RestoreTarget.Time target) throws IOException {
+        return switch (search(target.at())) {
+            case Found found -> found(target, found);
+            case TimeSearch.Ambiguous answer -> ambiguous(target.at(), answer);
             case Outside(var before, var after) ->
                     new Unreachable(
                             Failure.TARGET_UNREACHABLE,
@@ -220,6 +247,9 @@ public record RestorePointResolver(
     private Resolution beforeDelete(RestoreTarget.BeforeDelete target)
             throws IOException, InterruptedException {
         var limit = target.before().map(RestoreTarget.Time::at);
+        if (limit.isPresent() && search(limit.get()) instanceof TimeSearch.Ambiguous answer) {
+            return ambiguous(limit.get(), answer);
+        }
         var found = new DeleteSearch(catalog, log, bases).find(target.key(), limit);
         var until = limit.map(time -> " before " + Text.exactTime(time)).orElse("");
         if (found.isEmpty()) {

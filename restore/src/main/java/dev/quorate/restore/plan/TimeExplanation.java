@@ -3,6 +3,7 @@ package dev.quorate.restore.plan;
 import dev.quorate.Text;
 import dev.quorate.restore.plan.TimeSearch.Found;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -10,6 +11,9 @@ import java.util.List;
 
 /// Explains which revision a time resolved to, and how certain that is.
 final class TimeExplanation {
+    /// A running archiver knows the time of a change to about a second.
+    private static final Duration USUAL_DOUBT_MAX = Duration.ofSeconds(10);
+
     private TimeExplanation() {}
 
     static List<String> of(Instant time, Found found) {
@@ -33,6 +37,28 @@ final class TimeExplanation {
                             .formatted(Text.count(found.possible(), "later revision")));
         }
         return text;
+    }
+
+    /// Returns the reasons why the cluster may have been at another revision.
+    static List<String> warnings(Found found) {
+        var warnings = new ArrayList<String>();
+        boolean vague =
+                found.next()
+                        .filter(next ->
+                                next.notBefore().plus(USUAL_DOUBT_MAX).isBefore(next.notAfter()))
+                        .isPresent();
+        if (vague && found.possible() > 0) {
+            long last = found.revision() + found.possible();
+            warnings.add(
+                    "The cluster may have been at any revision from %d to %d, because the archiver was behind or its clock had jumped. For the last, use --to-revision %s@%d."
+                            .formatted(found.revision(), last, found.lineage(), last));
+        }
+        found.jump()
+                .ifPresent(jump ->
+                        warnings.add(
+                                "The recorded times run backward by at least %s before revision %d. If the clock was wrong at the requested time, so is the selected revision."
+                                        .formatted(Text.age(jump.atLeast()), jump.revision())));
+        return warnings;
     }
 
     static String between(RevisionTime moment) {

@@ -2,19 +2,17 @@ package dev.quorate.restore.plan;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.log.LogCatalog.Entry;
 
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /// Finds the revision of a cluster at a given time. It uses the times at which changes were
 /// received, so every included change was certainly committed by then. A time in an interval with
-/// no recorded history has no answer.
+/// no recorded history has no answer, and neither has a time that the clock showed twice.
 ///
 /// @param live the revision of the running cluster, which belongs to the most recent lineage
 record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevision> live) {
@@ -23,13 +21,17 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
     /// @param last the time of the revision, if the archive records it
     /// @param next the first revision that had not been received yet
     /// @param possible the number of later revisions that may also have been committed by then
+    /// @param jump evidence that the clock may have been wrong at that time
     record Found(
             LineageId lineage,
             long revision,
             Optional<RevisionTime> last,
             Optional<RevisionTime> next,
-            long possible)
+            long possible,
+            Optional<TimeEvidence.Jump> jump)
             implements Answer {}
+
+    record Ambiguous(LineageId lineage, TimeEvidence.Candidates candidates) implements Answer {}
 
     record Outside(Optional<NearestPoint> before, Optional<NearestPoint> after) implements Answer {}
 
@@ -54,67 +56,41 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
 
     private Answer at(LineageId lineage, Instant time, Optional<LiveRevision> asked)
             throws IOException {
-        long reached = reached(lineage, time);
-        for (var entry : catalog.segments(lineage)) {
-            if (entry.segment().notAfter().isAfter(time)) {
-                var cut = log.cut(entry, time, reached);
-                if (cut.next().isPresent()) {
-                    return within(entry, cut, time, reached);
-                }
-            }
+        var evidence = TimeEvidence.read(catalog, lineage, log, time);
+        var candidates = evidence.candidates(live.map(LiveRevision::at).orElseGet(Instant::now));
+        if (candidates.isPresent()) {
+            return new Ambiguous(lineage, candidates.get());
         }
-        return afterLastSegment(lineage, time, asked);
-    }
-
-    /// Returns the highest revision that the cluster had certainly reached by a time, or 0.
-    ///
-    /// After an outage the archiver receives hours of changes at once, so a snapshot started during
-    /// the outage is better evidence. Only its barrier revision counts, because higher revisions
-    /// were written while it was taken. A snapshot beyond changes that were certainly committed
-    /// later is ignored: its clock was behind.
-    private long reached(LineageId lineage, Instant time) {
-        long later =
-                catalog.segments(lineage).stream()
-                        .filter(entry -> entry.segment().notBefore().isAfter(time))
-                        .mapToLong(Entry::first)
-                        .min()
-                        .orElse(Long.MAX_VALUE);
-        return LongStream.concat(
-                        catalog.segments(lineage).stream()
-                                .filter(entry -> !entry.segment().notAfter().isAfter(time))
-                                .mapToLong(Entry::last),
-                        catalog.usable(lineage).stream()
-                                .map(Backup::manifest)
-                                .filter(base -> !base.takenAt().isAfter(time))
-                                .mapToLong(base -> base.source().barrierRevision()))
-                .filter(revision -> revision < later)
-                .max()
-                .orElse(0);
-    }
-
-    /// @param reached a revision that the cluster had reached by that time
-    private Answer within(Entry segment, LogSearch.Cut cut, Instant time, long reached) {
-        if (cut.last().isPresent()) {
-            var last = cut.last().get();
-            return new Found(
-                    segment.lineage(), last.revision(), cut.last(), cut.next(), cut.possible());
+        long certain = evidence.lastCertain();
+        var segment = evidence.segmentFrom(certain + 1);
+        if (segment.isEmpty()) {
+            return afterLastSegment(lineage, time, asked, evidence);
         }
-        long start = segment.first() - 1;
+        long revision = Math.max(certain, segment.get().first() - 1);
         var point =
-                points(segment.lineage())
-                        .filter(known -> known.revision() == start && !known.at().isAfter(time))
+                points(lineage)
+                        .filter(known -> known.revision() == revision && !known.at().isAfter(time))
                         .findFirst();
-        return point.isPresent() || reached == start
-                ? new Found(
-                        segment.lineage(),
-                        start,
-                        point.flatMap(Point::moment),
-                        cut.next(),
-                        cut.possible())
-                : outside(segment.lineage(), time);
+        if (revision > certain && point.isEmpty()) {
+            return outside(lineage, time);
+        }
+        var next = evidence.timeOf(revision + 1);
+        var last =
+                revision < segment.get().first()
+                        ? point.flatMap(Point::moment)
+                        : Optional.of(evidence.timeOf(revision));
+        return new Found(
+                lineage,
+                revision,
+                last,
+                Optional.of(next),
+                evidence.lastPossible() - revision,
+                evidence.firstJump());
     }
 
-    private Answer afterLastSegment(LineageId lineage, Instant time, Optional<LiveRevision> asked) {
+    private Answer afterLastSegment(
+            LineageId lineage, Instant time, Optional<LiveRevision> asked, TimeEvidence evidence)
+            throws IOException {
         var last =
                 points(lineage)
                         .filter(point -> !point.at().isAfter(time))
@@ -132,7 +108,13 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                                 .filter(now -> !time.isAfter(now.at()))
                                 .isPresent();
         return unchanged
-                ? new Found(lineage, revision, last.get().moment(), Optional.empty(), 0)
+                ? new Found(
+                        lineage,
+                        revision,
+                        last.get().moment(),
+                        Optional.empty(),
+                        0,
+                        evidence.firstJump())
                 : outside(lineage, time);
     }
 
@@ -161,7 +143,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                                         Optional.of(
                                                 new RevisionTime(
                                                         entry.last(),
-                                                        entry.segment().notBefore(),
+                                                        entry.segment().lastNotBefore(),
                                                         entry.segment().notAfter())))),
                 bases.stream()
                         .map(base ->

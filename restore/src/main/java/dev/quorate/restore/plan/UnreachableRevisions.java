@@ -15,7 +15,10 @@ import java.util.stream.Stream;
 record UnreachableRevisions(RestorableCatalog catalog, Range newest) {
     /// Describes the newer data as a clause; empty if there is none.
     Optional<String> describe() {
-        return missingChanges().or(this::disconnectedChanges).or(this::missingBackup);
+        return missingChanges()
+                .or(this::disconnectedChanges)
+                .or(this::missingBackup)
+                .or(this::unread);
     }
 
     private Optional<String> missingChanges() {
@@ -48,6 +51,15 @@ record UnreachableRevisions(RestorableCatalog catalog, Range newest) {
                 .filter(this::later)
                 .findFirst()
                 .map("backup %s is missing or incomplete"::formatted);
+    }
+
+    private Optional<String> unread() {
+        var unread = catalog.unread();
+        if (unread.hasRevision(newest.lineage(), newest.last() + 1)
+                || unread.backups().stream().anyMatch(this::later)) {
+            return Optional.of("newer objects exist");
+        }
+        return Optional.empty();
     }
 
     /// Compares by time, because the backup may belong to another lineage. A later backup of the

@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
@@ -68,7 +69,9 @@ public final class StagedInputs implements AutoCloseable {
         } catch (OperatorException damaged) {
             var left = source.without(chain().base());
             var other = left.fallbackFor(chain());
-            if (damaged.failure() != Failure.MISMATCH || other.isEmpty()) {
+            boolean onlyThisBackup =
+                    damaged.failure() == Failure.MISMATCH || damaged instanceof UnreadableException;
+            if (!onlyThisBackup || other.isEmpty()) {
                 throw damaged;
             }
             changes().spool().ifPresent(EventSpool::close);

@@ -9,6 +9,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
@@ -99,11 +100,19 @@ class RestorePointResolverTest {
 
     private static RestorePointResolver among(
             Optional<VerifyingKey> trust, HighWatermark highest, int waiting, Backup... backups) {
-        var catalog = new Catalog("dev", List.of(backups), List.of(), List.of());
+        var catalog =
+                new Catalog("dev", List.of(backups), List.of(), List.of(), UnreadObjects.NONE);
         return new RestorePointResolver(
                 new RestorableCatalog(
                         catalog,
-                        new LogCatalog("dev", List.of(), List.of(), List.of(), List.of(), false),
+                        new LogCatalog(
+                                "dev",
+                                List.of(),
+                                List.of(),
+                                List.of(),
+                                List.of(),
+                                false,
+                                UnreadObjects.NONE),
                         trust,
                         highest,
                         waiting),
@@ -195,7 +204,15 @@ class RestorePointResolverTest {
                         "is signed by another key",
                         false);
         var among = among(ours(), backup(1, by(OURS)));
-        var log = new LogCatalog("dev", List.of(), List.of(), List.of(planted), List.of(), false);
+        var log =
+                new LogCatalog(
+                        "dev",
+                        List.of(),
+                        List.of(),
+                        List.of(planted),
+                        List.of(),
+                        false,
+                        UnreadObjects.NONE);
         var chooser =
                 new RestorePointResolver(
                         among.catalog().withLog(log), among.log(), among.bases(), Optional.empty());
@@ -357,14 +374,16 @@ class RestorePointResolverTest {
     }
 
     @Test
-    void namesUntrustedKeyButNeverSuggestsIt() throws Exception {
+    void neverShowsTheFingerprintOfAnUntrustedKey() throws Exception {
         var refusal =
                 refusal(
                         among(Optional.empty(), backup(1, by(FOREIGN))),
                         new RestoreTarget.Latest());
 
         assertThat(refusal.failure()).isEqualTo(Failure.WRONG_KEY);
-        assertThat(refusal.problem()).contains(FOREIGN.verifyingKey().fingerprint());
+        assertThat(refusal.problem())
+                .contains("an untrusted key")
+                .doesNotContain(FOREIGN.verifyingKey().fingerprint());
         assertThat(refusal.remedy()).doesNotContain(FOREIGN.verifyingKey().fingerprint());
     }
 

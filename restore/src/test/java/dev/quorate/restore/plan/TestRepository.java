@@ -3,6 +3,7 @@ package dev.quorate.restore.plan;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
@@ -31,6 +32,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,6 +53,7 @@ public final class TestRepository implements AutoCloseable {
     private final List<Backup> backups = new ArrayList<>();
     private final Map<Long, String> deletions = new HashMap<>();
     private final Map<LineageId, LogPosition> ends = new HashMap<>();
+    private final Map<Long, RevisionTime> wrongTimes = new HashMap<>();
     private AuthState auth = new AuthState(false, 1);
     private Instant lookedAt = Instant.MAX;
 
@@ -91,6 +94,22 @@ public final class TestRepository implements AutoCloseable {
     /// Simulates an archiver outage: later changes may have been committed at any time since then.
     void archiverDownSince(Instant time) {
         lookedAt = time;
+    }
+
+    /// Shifts the times of revisions that are archived later.
+    ///
+    /// @param noticed whether the archiver was running when the clock jumped, so that the earliest
+    ///   times stay right
+    void wrongClock(long first, long last, Duration ahead, boolean noticed) {
+        for (long revision = first; revision <= last; revision++) {
+            var before = received(revision).minusSeconds(1);
+            wrongTimes.put(
+                    revision,
+                    new RevisionTime(
+                            revision,
+                            noticed ? before : before.plus(ahead),
+                            received(revision).plus(ahead)));
+        }
     }
 
     /// Makes the auth state unknown for everything added later.
@@ -211,7 +230,14 @@ public final class TestRepository implements AutoCloseable {
                                 ? put("key-" + revision, revision)
                                 : encoded(deleted, revision));
                 var before = received(revision).minusSeconds(1);
-                tail.end(lookedAt.isBefore(before) ? lookedAt : before, received(revision));
+                var recorded =
+                        wrongTimes.getOrDefault(
+                                revision,
+                                new RevisionTime(
+                                        revision,
+                                        lookedAt.isBefore(before) ? lookedAt : before,
+                                        received(revision)));
+                tail.end(recorded.notBefore(), recorded.notAfter());
             }
             tail.lease(new LeaseGrant(7, OptionalLong.of(90), received(last)));
             var sealed =
@@ -297,7 +323,7 @@ public final class TestRepository implements AutoCloseable {
 
     public RestorableCatalog restorableCatalog() throws IOException {
         return new RestorableCatalog(
-                new Catalog("dev", backups, List.of(), List.of()),
+                new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE),
                 log().catalog(),
                 Optional.of(key.verifyingKey()));
     }

@@ -3,6 +3,7 @@ package dev.quorate.restore.simulation;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -116,14 +117,15 @@ final class StoreContents {
 
     RecoveryWindow window() {
         return RecoveryWindow.of(
-                new Catalog(cluster, verified(), List.of(), List.of()),
+                new Catalog(cluster, verified(), List.of(), List.of(), UnreadObjects.NONE),
                 new LogCatalog(
                         cluster,
                         List.copyOf(segments.values()),
                         List.copyOf(gaps.values()),
                         List.of(),
                         List.of(),
-                        false),
+                        false,
+                        UnreadObjects.NONE),
                 key);
     }
 

@@ -4,6 +4,8 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import com.google.common.collect.Comparators;
+
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
@@ -52,6 +54,7 @@ public final class ActiveSegment implements AutoCloseable {
     private int openEvents;
     private boolean open;
     private Instant notBefore = Instant.EPOCH;
+    private Instant lastNotBefore = Instant.EPOCH;
     private Instant notAfter = Instant.EPOCH;
 
     private ActiveSegment(FileChannel file, LogPosition start, SegmentEncryption encryption) {
@@ -140,7 +143,11 @@ public final class ActiveSegment implements AutoCloseable {
         writtenBytes += 1 + Integer.BYTES + 2 * Long.BYTES;
         if (completeEvents == 0) {
             notBefore = earliest;
+            lastNotBefore = earliest;
         }
+        // The footer must show a jump of the clock inside the segment.
+        notBefore = Comparators.min(notBefore, Comparators.min(earliest, latest));
+        lastNotBefore = Comparators.max(lastNotBefore, earliest);
         notAfter = latest;
         chain.end();
         open = false;
@@ -215,7 +222,7 @@ public final class ActiveSegment implements AutoCloseable {
         return completeEvents == 0;
     }
 
-    /// Returns the earliest possible commit time of the first revision. Valid only if not empty.
+    /// Returns the earliest possible commit time of any revision. Valid only if not empty.
     public Instant notBefore() {
         return notBefore;
     }
@@ -263,6 +270,7 @@ public final class ActiveSegment implements AutoCloseable {
                         completeEvents,
                         List.copyOf(leases),
                         notBefore,
+                        lastNotBefore,
                         notAfter,
                         footerData,
                         startDigest,

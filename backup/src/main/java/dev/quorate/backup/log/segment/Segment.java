@@ -1,5 +1,7 @@
 package dev.quorate.backup.log.segment;
 
+import com.google.common.collect.Comparators;
+
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.WriterId;
@@ -16,7 +18,9 @@ import java.util.Optional;
 /// @param before H(first - 1), which links the segment to its predecessor
 /// @param after H(last)
 /// @param events the total number of events
-/// @param notBefore the earliest possible commit time of the first revision
+/// @param notBefore the lowest time of any revision
+/// @param lastNotBefore the highest of the revisions' earliest commit times; later than `notAfter`
+///   only if the clock was set back
 /// @param notAfter when the last revision was received
 /// @param samples the HashKV samples; an encrypted segment has them in its [EncryptionHeader]
 ///   instead
@@ -34,6 +38,7 @@ public record Segment(
         long events,
         long leases,
         Instant notBefore,
+        Instant lastNotBefore,
         Instant notAfter,
         AuthState auth,
         List<HashKvSample> samples,
@@ -61,6 +66,7 @@ public record Segment(
                 events,
                 leases,
                 notBefore,
+                lastNotBefore,
                 notAfter,
                 auth,
                 samples,
@@ -86,5 +92,10 @@ public record Segment(
     /// Returns the [ChainKey#id] of the segment, or 0 if it is not encrypted.
     public long chain() {
         return encryption.map(EncryptionHeader::chain).orElse(0L);
+    }
+
+    /// Returns a time after which no revision was committed, even if the clock was set back.
+    public Instant latestTime() {
+        return Comparators.max(lastNotBefore, notAfter);
     }
 }

@@ -10,8 +10,7 @@ public final class SegmentException extends IOException {
         NOT_A_SEGMENT("is not a segment"),
         /// The end of the object is missing.
         TRUNCATED("is truncated"),
-        /// The object exists, but the store cannot read all of it.
-        UNREADABLE("cannot be read"),
+
         /// Bytes of the object have changed.
         CORRUPT("is corrupt"),
         /// A newer Quorate version wrote the segment.
@@ -40,7 +39,7 @@ public final class SegmentException extends IOException {
 
         /// Returns whether this defect can be accidental, as opposed to tampering.
         public boolean accidental() {
-            return this == TRUNCATED || this == UNREADABLE || this == CORRUPT;
+            return this == TRUNCATED || this == CORRUPT;
         }
     }
 

@@ -128,10 +128,7 @@ public final class SegmentFile {
     public static void requireSigner(Segment segment, VerifyingKey trusted)
             throws SegmentException {
         if (!trusted.accepts(segment.signer())) {
-            throw new SegmentException(
-                    Kind.FOREIGN,
-                    "%s, expected %s"
-                            .formatted(segment.signer().fingerprint(), trusted.fingerprint()));
+            throw new SegmentException(Kind.FOREIGN, "that key is not trusted");
         }
     }
 

@@ -58,7 +58,7 @@ public final class SegmentFooter {
                 + Short.BYTES
                 + 1
                 + segment.lineage().text().length()
-                + 9 * Long.BYTES
+                + 10 * Long.BYTES
                 + 3 * ChainHash.BYTES
                 + 1
                 + Short.BYTES
@@ -96,6 +96,7 @@ public final class SegmentFooter {
                 .putLong(segment.events())
                 .putLong(segment.leases())
                 .putLong(SegmentFormat.micros(segment.notBefore()))
+                .putLong(SegmentFormat.micros(segment.lastNotBefore()))
                 .putLong(SegmentFormat.micros(segment.notAfter()))
                 .put((byte) (segment.auth().enabled() ? 1 : 0))
                 .putLong(segment.auth().revision())
@@ -196,6 +197,7 @@ public final class SegmentFooter {
         long events = frame.getLong();
         long leases = frame.getLong();
         var notBefore = SegmentFormat.time(frame.getLong());
+        var lastNotBefore = SegmentFormat.time(frame.getLong());
         var notAfter = SegmentFormat.time(frame.getLong());
         var auth = new AuthState(frame.get() != 0, frame.getLong());
         var samples = samples(frame);
@@ -222,6 +224,7 @@ public final class SegmentFooter {
                 events,
                 leases,
                 notBefore,
+                lastNotBefore,
                 notAfter,
                 auth,
                 encrypted ? List.of() : samples,

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.github.luben.zstd.ZstdOutputStream;
+import com.google.common.collect.Comparators;
 
 import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.PublishedDigest;
@@ -58,6 +59,7 @@ final class SegmentWriter {
             long events,
             List<LeaseGrant> leases,
             Instant notBefore,
+            Instant lastNotBefore,
             Instant notAfter,
             FooterData footerData,
             OptionalLong digestBefore,
@@ -73,7 +75,8 @@ final class SegmentWriter {
                     next.beforeLast,
                     events + next.events,
                     List.copyOf(newest.values()),
-                    notBefore,
+                    Comparators.min(notBefore, next.notBefore),
+                    Comparators.max(lastNotBefore, next.lastNotBefore),
                     next.notAfter,
                     footerData.and(next.footerData),
                     digestBefore,
@@ -139,6 +142,7 @@ final class SegmentWriter {
                 draft.events(),
                 draft.leases().size(),
                 draft.notBefore(),
+                draft.lastNotBefore(),
                 draft.notAfter(),
                 draft.footerData().auth(),
                 encryption.enabled() ? List.of() : draft.footerData().samples(),

@@ -186,6 +186,7 @@ final class S3Failures {
                                                     ? "spec.backup.store"
                                                     : "--store"),
                             e);
+            case "InvalidObjectState" -> cold(e, operation, key);
             case "RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture" -> skewed(e);
             case "PermanentRedirect",
                     "AuthorizationHeaderMalformed",
@@ -213,8 +214,13 @@ final class S3Failures {
             return accessDenied(e, operation, key);
         }
         if (status == 429 || (status >= 500 && status != 501)) {
+            // A server that has lost one object answers its downloads with 500.
+            boolean oneObject =
+                    status == 500
+                            && (operation == S3Operation.GET
+                                    || operation == S3Operation.GET_VERSION);
             return failure(
-                    ErrorCode.STORE_UNREACHABLE,
+                    oneObject ? ErrorCode.STORE_FAILED : ErrorCode.STORE_UNREACHABLE,
                     "%s returned %s after %s"
                             .formatted(
                                     server(),
@@ -261,6 +267,42 @@ final class S3Failures {
                                                 + " S3 reports a missing object as denied"
                                         : ""),
                 e);
+    }
+
+    /// Thawing takes hours and a restore needs many objects, so the remedy thaws the cluster's
+    /// whole folder.
+    private OperatorException cold(AwsServiceException e, S3Operation operation, String key) {
+        var folder = key.substring(0, key.indexOf('/', address.prefix().length() + 1) + 1);
+        var aws = awsCommand();
+        var list =
+                "%s list-objects-v2 --bucket %s --prefix %s --query \"Contents[?StorageClass=='GLACIER'||StorageClass=='DEEP_ARCHIVE'].[Key]\" --output text"
+                        .formatted(aws, address.bucket(), quoted(folder));
+        var thaw =
+                "%s | xargs -r -d '\\n' -n 1 %s restore-object --bucket %s --restore-request Days=7 --key"
+                        .formatted(list, aws, address.bucket());
+        var remedy = thaw + "  # thaws the cluster's objects, which takes hours and has a fee";
+        if (operation == S3Operation.GET_VERSION) {
+            remedy = "thaw the earlier versions of the objects; see docs/guide/cold-storage.md";
+        }
+        return ErrorCode.OBJECT_IN_COLD_STORAGE.error(
+                "the object is in cold storage (InvalidObjectState)", NOTHING_WRITTEN, remedy, e);
+    }
+
+    /// Returns the AWS CLI with the settings of the address. The CLI reads the others from the same
+    /// variables and files as Quorate.
+    private String awsCommand() {
+        var options = address.options();
+        var command = new StringBuilder("aws");
+        options.endpoint().ifPresent(url -> command.append(" --endpoint-url ").append(quoted(url)));
+        options.region().ifPresent(region -> command.append(" --region ").append(quoted(region)));
+        options.profile()
+                .ifPresent(profile -> command.append(" --profile ").append(quoted(profile)));
+        options.caFile().ifPresent(file -> command.append(" --ca-bundle ").append(quoted(file)));
+        return command + " s3api";
+    }
+
+    private static String quoted(Object argument) {
+        return "'" + argument.toString().replace("'", "'\\''") + "'";
     }
 
     private OperatorException skewed(AwsServiceException e) {

@@ -145,6 +145,12 @@ public final class S3Store implements BackupStore {
                             : new AlreadyExists(existing.get()));
         } catch (NoSuchFileException _) {
             return Optional.empty();
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.OBJECT_IN_COLD_STORAGE) {
+                throw failed;
+            }
+            // The object is too old to be the result of this call.
+            return Optional.of(new AlreadyExists(existing.get()));
         }
     }
 

@@ -191,6 +191,7 @@ class EncryptedSegmentTest {
                         draft.events(),
                         draft.leases(),
                         draft.notBefore(),
+                        draft.lastNotBefore(),
                         draft.notAfter(),
                         draft.auth(),
                         draft.samples(),
@@ -239,7 +240,7 @@ class EncryptedSegmentTest {
 
             assertThat(log.catalog().runs()).hasSize(1);
             assertThat(log.beforeLast(newest, directory.resolve("unused")))
-                    .isEqualTo(Segments.write(directory, START, 19, KEY, ENCRYPTION).end().hash());
+                    .contains(Segments.write(directory, START, 19, KEY, ENCRYPTION).end().hash());
             assertThat(read(log.withIdentities(right), 10)).isEqualTo(range(11, 35));
             assertThatThrownBy(() -> read(log, 10)).isInstanceOf(OperatorException.class);
         }

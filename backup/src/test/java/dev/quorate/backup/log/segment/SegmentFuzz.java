@@ -251,6 +251,7 @@ public final class SegmentFuzz {
                         plain.leases(),
                         Segments.NOON,
                         Segments.NOON,
+                        Segments.NOON,
                         AuthState.UNKNOWN,
                         List.of(),
                         0,

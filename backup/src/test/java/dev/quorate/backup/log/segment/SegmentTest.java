@@ -256,6 +256,7 @@ class SegmentTest {
                                 List.of(),
                                 Segments.NOON,
                                 Segments.NOON,
+                                Segments.NOON,
                                 Segments.FOOTER_DATA,
                                 OptionalLong.empty(),
                                 OptionalLong.empty());

@@ -31,7 +31,9 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -227,7 +229,13 @@ public record AutomationService(
                 var store = ClusterStore.open(directory, cluster)) {
             store.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
-            return new StoreProbeResult(Optional.empty(), store.store().clockAhead());
+            // The store compares with the system's clock, and the daemon may have been given
+            // another.
+            var offset =
+                    Duration.between(Instant.now(), clock.instant())
+                            .truncatedTo(ChronoUnit.SECONDS);
+            return new StoreProbeResult(
+                    Optional.empty(), store.store().clockAhead().map(offset::plus));
         } catch (IOException | RuntimeException | Error e) {
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
             var error = Errors.toOperatorException(e);

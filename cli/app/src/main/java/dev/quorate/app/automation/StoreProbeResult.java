@@ -1,5 +1,8 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.Conditions;
+
 import java.time.Duration;
 import java.util.Optional;
 
@@ -21,5 +24,13 @@ public record StoreProbeResult(
 
     public boolean reachable() {
         return problem.isEmpty();
+    }
+
+    /// Returns the condition that this result raises, if any.
+    public Optional<Condition> condition(String cluster) {
+        if (problem.isPresent()) {
+            return Optional.of(Conditions.store(cluster, problem.get(), remedy));
+        }
+        return clockAhead.flatMap(Conditions::clockSkew);
     }
 }

@@ -109,6 +109,9 @@ public record BackupInfo(
                 new Signature(
                         signer,
                         backup.signatureStatus() instanceof SignatureStatus.Signed(var key)
+                                        && scope.trustedKey()
+                                                .filter(trustedKey -> trustedKey.accepts(key))
+                                                .isPresent()
                                 ? Optional.of(key.fingerprint())
                                 : Optional.empty()),
                 manifest.suspicions(),

@@ -142,9 +142,13 @@ public record BackupScope(
         var store = Stores.open(address);
         var repository = BackupRepository.open(store, name);
         var signer = repository.namedSigner();
-        if (signer.isEmpty() && repository.catalog().backups().isEmpty()) {
-            store.close();
-            throw unknown(managerState, name, given);
+        if (signer.isEmpty()) {
+            var catalog = repository.catalog();
+            if (catalog.backups().isEmpty()) {
+                store.close();
+                catalog.unread().requireNone("cannot list the backups of cluster " + name);
+                throw unknown(managerState, name, given);
+            }
         }
         return new BackupScope(
                 address,
@@ -253,16 +257,8 @@ public record BackupScope(
     private OperatorException untrusted(String cause) {
         return ErrorCode.SIGNER_NOT_KNOWN.error(
                 "cannot use the backups of cluster %s: %s".formatted(name(), cause),
-                "Nothing was changed." + (verified ? "" : " " + claimedSigner()),
+                "Nothing was changed. If the fingerprint is lost, see docs/guide/verification.md.",
                 TRUST_REMEDY);
-    }
-
-    /// Describes the key that the store names, for an operator who has lost the fingerprint.
-    public String claimedSigner() {
-        return signer.map(key ->
-                        "The store names the key %s (unverified: anyone who can write to the store can change it)."
-                                .formatted(key.fingerprint()))
-                .orElse("The store names no key.");
     }
 
     public String name() {

@@ -27,7 +27,7 @@ import java.util.Optional;
 public record CopyService(BackupScope scope, InstantSource clock) {
     /// What was copied.
     ///
-    /// @param rejected the number of objects that failed verification
+    /// @param rejected the number of objects that failed verification or could not be read
     /// @param problems why the copy is incomplete
     /// @param current whether the target has the newest data that this manager stored
     public record Copied(
@@ -117,7 +117,7 @@ public record CopyService(BackupScope scope, InstantSource clock) {
             var problems = new ArrayList<String>();
             if (done.rejected() > 0) {
                 problems.add(
-                        "skipped %s in %s that failed verification: %s"
+                        "skipped %s in %s that failed verification or could not be read: %s"
                                 .formatted(
                                         Text.count(done.rejected(), "object"),
                                         scope.address(),

@@ -33,12 +33,15 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
     /// @param items the backups that were checked, then all other objects that have a problem
     /// @param pendingRevisions revisions that can be restored once a pending snapshot is uploaded
     /// @param newestGood the newest backup without a known problem
+    /// @param unreadObjects the number of objects that the store did not return, and that were not
+    ///   checked
     public record Result(
             List<Item> items,
             int segments,
             long bytes,
             List<Revisions> pendingRevisions,
             Optional<String> newestGood,
+            long unreadObjects,
             @JsonIgnore VerificationReport report) {}
 
     /// The result for one backup or other object.
@@ -60,15 +63,20 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
             throws IOException, InterruptedException {
         try (var transfer = progress.transfer()) {
             var check = check(progress, transfer);
-            var backup =
-                    id != null
-                            ? scope.find(id)
-                            : scope.catalog()
-                                    .newest(scope.requireSigner())
-                                    .orElseThrow(this::noBackup);
+            var backup = id != null ? scope.find(id) : newest();
             requireAnyDecryptable(List.of(backup));
             return result(check.one(backup, level));
         }
+    }
+
+    private Backup newest() throws IOException {
+        var catalog = scope.catalog();
+        var newest = catalog.newest(scope.requireSigner());
+        if (catalog.unread().backups().stream()
+                .anyMatch(id -> newest.isEmpty() || id.compareTo(newest.get().id()) > 0)) {
+            throw catalog.unread().error("cannot verify the newest backup");
+        }
+        return newest.orElseThrow(this::noBackup);
     }
 
     /// Verifies a percentage of all backups and segments, least recently verified first.
@@ -95,6 +103,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
             var report = check(progress, transfer).run(percent, level);
             // An empty repository must not pass verification.
             if (report.ok() && report.verdicts().isEmpty() && report.segments() == 0) {
+                report.unread().requireNone("nothing was verified");
                 throw noBackup();
             }
             return result(report);
@@ -159,6 +168,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                 report.bytes(),
                 Revisions.of(report.awaited()),
                 report.good().map(Object::toString),
+                report.unread().count(),
                 report);
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.app.backup;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.Text;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.Branches;
@@ -32,6 +33,7 @@ public record WindowInfo(
         List<HistoryFindings.Mismatch> mismatches,
         List<BranchInfo> branches,
         List<Unusable> unusable,
+        @JsonIgnore UnreadObjects unread,
         @JsonIgnore boolean healthy) {
     /// One of several histories.
     ///
@@ -136,7 +138,9 @@ public record WindowInfo(
                         .map(branch -> BranchInfo.of(branch, branches, own))
                         .toList(),
                 Unusable.of(log),
+                main.unread(),
                 decided
+                        && !main.unread().any()
                         && !ownUnused
                         && mismatches.isEmpty()
                         && log.problems().isEmpty()

@@ -60,11 +60,23 @@ record VerificationJob(ManagerState managerState, InstantSource clock) implement
                                         first.problem()),
                         "quorate backup verify --all --level hashkv -c " + cluster.name());
             }
-            return Outcome.succeeded(
+            var verified =
                     "verified %s and %s"
                             .formatted(
                                     Text.count(report.verdicts().size(), "backup"),
-                                    Text.count(report.segments(), "segment")));
+                                    Text.count(report.segments(), "segment"));
+            var unread = report.unread();
+            if (!unread.any()) {
+                return Outcome.succeeded(verified);
+            }
+            // Cold storage is the operator's choice, but some backup must be restorable without a
+            // thaw.
+            if (unread.allCold() && !report.verdicts().isEmpty()) {
+                return Outcome.succeeded(
+                        "%s; skipped %s in cold storage"
+                                .formatted(verified, Text.count(unread.count(), "object")));
+            }
+            return Outcome.warning("verification is incomplete: " + unread.text(), unread.remedy());
         }
     }
 }

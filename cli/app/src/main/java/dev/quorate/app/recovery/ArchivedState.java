@@ -9,6 +9,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.LiveContent;
 import dev.quorate.backup.history.OwnHistory;
@@ -124,6 +125,8 @@ record ArchivedState(
             return scope.repository()
                     .inspect(base, VerificationLevel.CHECKSUM, scratch, transfer)
                     .isEmpty();
+        } catch (UnreadableException _) {
+            return false;
         }
     }
 

@@ -135,8 +135,8 @@ public sealed interface RestorePreview {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty()),
-                    cause.code(),
-                    cause.problem(),
+                    cause.exception().code(),
+                    cause.exception().problem(),
                     new Nearest(cause.before().map(Point::of), cause.after().map(Point::of)),
                     cause.exception());
         }

@@ -23,10 +23,13 @@ public record ActiveConditions(int format, List<Condition> conditions) {
         file(state).write(new ActiveConditions(FORMAT, conditions), StateStore.Durability.NONE);
     }
 
-    /// Returns the last reported failure of the backup store, which only the daemon probes.
+    /// Returns the last reported failure or clock skew of the backup store, which only the daemon
+    /// probes.
     public static Optional<Condition> store(StoredClusterState state) throws IOException {
         return read(state).stream()
-                .filter(each -> each.type() == Condition.Type.STORE_UNREACHABLE)
+                .filter(each ->
+                        each.type() == Condition.Type.STORE_UNREACHABLE
+                                || each.type() == Condition.Type.CLOCK_SKEW)
                 .findFirst();
     }
 

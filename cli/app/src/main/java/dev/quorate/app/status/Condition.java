@@ -60,6 +60,8 @@ public record Condition(
         CA_ROTATION_INCOMPLETE("CaRotationIncomplete", Severity.DEGRADED),
         STATE_UNAVAILABLE("StateUnavailable", Severity.WARNING),
         STORE_UNREACHABLE("StoreUnreachable", Severity.WARNING),
+        OBJECTS_UNREADABLE("ObjectsUnreadable", Severity.WARNING),
+        CLOCK_SKEW("ClockSkew", Severity.WARNING),
         JOB_FAILING("JobFailing", Severity.WARNING),
         ARCHIVE_FAILING("ArchiveFailing", Severity.WARNING),
         DRILL_FAILED("DrillFailed", Severity.WARNING),

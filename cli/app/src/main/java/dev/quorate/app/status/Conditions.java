@@ -32,6 +32,9 @@ import java.util.TreeMap;
 /// Evaluates the conditions of a cluster from a completed probe and the state directory. It
 /// contacts no member and no backup store, so a metrics scrape can use it.
 public final class Conditions {
+    /// The limit of the alert QuorateClockSkew. The store reports whole seconds.
+    private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(2);
+
     private Conditions() {}
 
     /// The part of the status that is too expensive for a scrape. It affects messages and remedies,
@@ -46,7 +49,7 @@ public final class Conditions {
     /// Returns the conditions that apply, most severe first.
     ///
     /// @param certificates the result of [CertificateValidity#read]
-    /// @param store the failure of the backup store, if any
+    /// @param store what the last probe of the backup store has found, if anything
     public static List<Condition> of(
             StoredClusterState state,
             ClusterView view,
@@ -80,6 +83,7 @@ public final class Conditions {
         }
         state.store().problem().map(Conditions::stateUnavailable).ifPresent(conditions::add);
         store.ifPresent(conditions::add);
+        StoreCondition.unread(state, spec).ifPresent(conditions::add);
         var noRestorePoint = StoreCondition.noRestorePoint(state, recovery);
         StoreCondition.of(state, spec).or(() -> noRestorePoint).ifPresent(conditions::add);
         DataComparison.file(state)
@@ -265,6 +269,24 @@ public final class Conditions {
                         remedy.orElse(
                                 "quorate backup list -c %s  # checks the store again"
                                         .formatted(cluster)));
+    }
+
+    /// Returns the condition for a clock that differs from the store's.
+    ///
+    /// @param ahead how far the daemon's clock is ahead; negative if it is behind
+    public static Optional<Condition> clockSkew(Duration ahead) {
+        if (ahead.abs().compareTo(CLOCK_SKEW_MAX) <= 0) {
+            return Optional.empty();
+        }
+        var message =
+                "the daemon's clock is %s %s the backup store's, so a restore to a time may select the wrong revision"
+                        .formatted(
+                                Text.age(ahead.abs()), ahead.isNegative() ? "behind" : "ahead of");
+        return Optional.of(
+                Condition.of(Type.CLOCK_SKEW, message)
+                        .withRemedy(
+                                "timedatectl  # on the daemon's machine: shows whether the clock is"
+                                        + " synchronized"));
     }
 
     /// Warns when a quarter of the lifetime is left. The daemon renews at one third, so the renewal

@@ -41,6 +41,18 @@ final class StoreCondition {
                                                 .withRemedy(remedy(spec, last))));
     }
 
+    static Optional<Condition> unread(StoredClusterState state, ClusterSpec spec)
+            throws IOException {
+        return inventory(state, spec)
+                .flatMap(StoreInventory::unread)
+                .map(unread ->
+                        Condition.of(
+                                        Type.OBJECTS_UNREADABLE,
+                                        "the last scan of the backup store is incomplete: "
+                                                + unread.problem())
+                                .withRemedy(unread.remedy()));
+    }
+
     /// Gives a new cluster an hour for its first backup.
     static Optional<Condition> noRestorePoint(StoredClusterState state, BackupStatus recovery)
             throws IOException {
@@ -53,7 +65,7 @@ final class StoreCondition {
                                         Type.NO_RESTORE_POINT,
                                         hadBackup
                                                 ? "no restore point exists: every backup is"
-                                                        + " missing, corrupt or suspect"
+                                                        + " unreadable, missing, corrupt or suspect"
                                                 : "no restore point is known: no backup was taken")
                                 .withRemedy("quorate backup now -c " + state.name()))
                 .filter(_ -> recovery.newest().isEmpty() && (hadBackup || overdue));

@@ -10,6 +10,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
@@ -80,8 +81,9 @@ class BackupResultsTest {
 
     private static StoreListing listing(List<Gap> gaps, Backup... backups) {
         return StoreListing.of(
-                new Catalog("dev", List.of(backups), List.of(), List.of()),
-                new LogCatalog("dev", List.of(), gaps, List.of(), List.of(), false),
+                new Catalog("dev", List.of(backups), List.of(), List.of(), UnreadObjects.NONE),
+                new LogCatalog(
+                        "dev", List.of(), gaps, List.of(), List.of(), false, UnreadObjects.NONE),
                 OURS.verifyingKey(),
                 day(9));
     }

@@ -375,11 +375,7 @@ public final class ClusterCollector implements ReconcileListener {
         var failure =
                 probed.isEmpty()
                         ? ActiveConditions.store(state)
-                        : probed.get()
-                                .problem()
-                                .map(problem ->
-                                        Conditions.store(
-                                                state.name(), problem, probed.get().remedy()));
+                        : probed.get().condition(state.name());
         var view = lastProbe().orElseThrow().view();
         return Optional.of(Conditions.of(state, view, recovery, certificates(), failure));
     }

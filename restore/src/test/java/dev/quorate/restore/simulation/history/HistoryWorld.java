@@ -21,6 +21,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
@@ -35,7 +36,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +46,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /// The stores, the nodes that write to them, and every history that any of their clusters has had.
-final class HistoryWorld implements InstantSource, Closeable {
+final class HistoryWorld implements Clock, Closeable {
     static final String CLUSTER = "payments";
 
     /// Thins all but the newest hour, and expires what is older than a day.
@@ -115,6 +115,16 @@ final class HistoryWorld implements InstantSource, Closeable {
     @Override
     public Instant instant() {
         return Instant.ofEpochMilli(millis.incrementAndGet());
+    }
+
+    @Override
+    public long nanos() {
+        return Duration.ofMillis(millis.get()).toNanos();
+    }
+
+    @Override
+    public void pause(Duration time) {
+        pass(time);
     }
 
     void pass(Duration time) {

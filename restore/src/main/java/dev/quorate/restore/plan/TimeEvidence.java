@@ -1,0 +1,250 @@
+package dev.quorate.restore.plan;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.manager.control.Clock;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+
+/// What the archive of one lineage records about a time. It does not assume that times rise with
+/// revisions, because a clock can jump.
+///
+/// The footers give the times at the ends of all segments. Of the segments that are read, only the
+/// revisions are kept at which the answer changes, so memory does not grow with their size.
+final class TimeEvidence {
+    private final List<Entry> segments;
+    private final LogSearch log;
+    private final Instant time;
+
+    /// The revisions that the cluster had reached when snapshots began, with those times.
+    private final NavigableMap<Long, Instant> snapshots = new TreeMap<>();
+
+    private final NavigableMap<Long, RevisionTime> known = new TreeMap<>();
+    private final Set<Entry> read = new HashSet<>();
+
+    private TimeEvidence(List<Entry> segments, LogSearch log, Instant time) {
+        this.segments = segments;
+        this.log = log;
+        this.time = time;
+    }
+
+    /// Reads the segments whose times enclose the given one.
+    static TimeEvidence read(
+            RestorableCatalog catalog, LineageId lineage, LogSearch log, Instant time)
+            throws IOException {
+        var evidence = new TimeEvidence(catalog.segments(lineage), log, time);
+        for (var backup : catalog.usable(lineage)) {
+            // Higher revisions were written while the snapshot was taken.
+            long barrier = backup.manifest().source().barrierRevision();
+            evidence.snapshots.merge(
+                    barrier, backup.manifest().takenAt(), BinaryOperator.minBy(Instant::compareTo));
+        }
+        for (var entry : evidence.segments) {
+            var footer = entry.segment();
+            evidence.known.putIfAbsent(
+                    entry.first(),
+                    new RevisionTime(entry.first(), footer.notBefore(), Instant.MAX));
+            evidence.known.merge(
+                    entry.last(),
+                    new RevisionTime(entry.last(), footer.lastNotBefore(), footer.notAfter()),
+                    BinaryOperator.minBy(Comparator.comparing(RevisionTime::notAfter)));
+        }
+        for (var entry : evidence.segments) {
+            if (!entry.segment().notBefore().isAfter(time)
+                    && entry.segment().latestTime().isAfter(time)) {
+                evidence.readIfIntact(entry);
+            }
+        }
+        return evidence;
+    }
+
+    /// A damaged segment fails the search only if the answer lies in it; see [#timeOf].
+    private void readIfIntact(Entry segment) throws IOException {
+        try {
+            readSegment(segment);
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.SEGMENT_DAMAGED) {
+                throw failed;
+            }
+        }
+    }
+
+    private void readSegment(Entry segment) throws IOException {
+        if (read.stream()
+                .noneMatch(other ->
+                        other.first() <= segment.first() && segment.last() <= other.last())) {
+            log.timesAround(segment, this::isBoundary).forEach(at -> known.put(at.revision(), at));
+            read.add(segment);
+        }
+    }
+
+    private boolean isBoundary(RevisionTime one, RevisionTime next) {
+        return isReceived(one) != isReceived(next)
+                || isLater(one) != isLater(next)
+                || runsBackward(one.notAfter(), next.notAfter())
+                || snapshots.containsKey(one.revision());
+    }
+
+    private boolean isReceived(RevisionTime revision) {
+        return !revision.notAfter().isAfter(time);
+    }
+
+    private boolean isLater(RevisionTime revision) {
+        return revision.notBefore().isAfter(time);
+    }
+
+    private static boolean runsBackward(Instant earlier, Instant later) {
+        return later.isBefore(earlier) && Clock.wasSet(earlier, later);
+    }
+
+    private long lastReceived() {
+        return known.values().stream()
+                .filter(this::isReceived)
+                .mapToLong(RevisionTime::revision)
+                .max()
+                .orElse(0);
+    }
+
+    private Optional<RevisionTime> firstLater() {
+        return known.values().stream().filter(this::isLater).findFirst();
+    }
+
+    /// Returns the highest revision that the cluster had certainly reached, or 0.
+    ///
+    /// After an outage the archiver receives hours of changes at once, so a snapshot is better
+    /// evidence. A snapshot beyond changes that were committed later is left to [#firstJump].
+    long lastCertain() {
+        long limit = firstLater().map(RevisionTime::revision).orElse(Long.MAX_VALUE);
+        long bySnapshot =
+                snapshots.headMap(limit).entrySet().stream()
+                        .filter(snapshot -> !snapshot.getValue().isAfter(time))
+                        .mapToLong(Map.Entry::getKey)
+                        .max()
+                        .orElse(0);
+        return Math.max(lastReceived(), bySnapshot);
+    }
+
+    /// Returns the highest archived revision that the cluster may have reached. There must be a
+    /// segment.
+    long lastPossible() {
+        return firstLater().map(later -> later.revision() - 1).orElse(known.lastKey());
+    }
+
+    /// Returns the first segment that has this revision or a higher one.
+    Optional<Entry> segmentFrom(long revision) {
+        return segments.stream().filter(entry -> entry.last() >= revision).findFirst();
+    }
+
+    /// Returns the exact time of an archived revision.
+    ///
+    /// @throws OperatorException if its segment is damaged or unreadable
+    RevisionTime timeOf(long revision) throws IOException {
+        var segment = segmentFrom(revision).orElseThrow();
+        readSegment(segment);
+        var kept = known.get(revision);
+        if (kept != null && !kept.notAfter().equals(Instant.MAX)) {
+            return kept;
+        }
+        return log.revisionTime(segment.lineage(), revision).orElseThrow();
+    }
+
+    /// The revisions that a time can mean.
+    ///
+    /// @param first the answer if the clock was right before it was set back
+    /// @param last the highest answer if the clock was right afterward
+    record Candidates(long first, long last) {}
+
+    /// Returns the candidates if a later revision contradicts the first that is recorded as later
+    /// than the time.
+    ///
+    /// @param now no revision can be later than this
+    Optional<Candidates> candidates(Instant now) throws IOException {
+        if (firstLater().isEmpty()) {
+            return Optional.empty();
+        }
+        var later = firstLater().orElseThrow();
+        var contradicting = firstContradicting(later);
+        long first = later.revision() - 1;
+        long last = first;
+        if (lastReceived() > first) {
+            last = lastReceived();
+        } else if (contradicting.isPresent()) {
+            last = contradicting.get() - 1;
+        } else if (runsBackward(later.notBefore(), now)) {
+            last = known.lastKey();
+        }
+        return last > first ? Optional.of(new Candidates(first, last)) : Optional.empty();
+    }
+
+    private Optional<Long> firstContradicting(RevisionTime earlier) throws IOException {
+        var suspect =
+                segments.stream()
+                        .filter(entry ->
+                                entry.first() > earlier.revision()
+                                        && runsBackward(
+                                                earlier.notBefore(), entry.segment().notBefore()))
+                        .findFirst();
+        if (suspect.isPresent()) {
+            readIfIntact(suspect.get());
+        }
+        return known.tailMap(earlier.revision()).values().stream()
+                .filter(other -> runsBackward(earlier.notBefore(), other.notAfter()))
+                .map(RevisionTime::revision)
+                .findFirst();
+    }
+
+    /// Evidence that a clock was set back, or that two machines' clocks differ.
+    ///
+    /// @param revision a revision whose time is earlier than that of a lower one
+    record Jump(long revision, Duration atLeast) {}
+
+    /// Returns the first jump in the lineage. Nothing tells on which side of it the clock was
+    /// wrong, or for how long.
+    Optional<Jump> firstJump() throws IOException {
+        readStartAfterRestart();
+        var revisions = new TreeSet<>(known.keySet());
+        revisions.addAll(snapshots.keySet());
+        var highest = Instant.MIN;
+        for (long revision : revisions) {
+            var reachedAt = snapshots.getOrDefault(revision, Instant.MAX);
+            var archived = known.get(revision);
+            if (archived != null) {
+                highest = Collections.max(List.of(highest, archived.notBefore()));
+                reachedAt = Collections.min(List.of(reachedAt, archived.notAfter()));
+            }
+            if (runsBackward(highest, reachedAt)) {
+                return Optional.of(new Jump(revision, Duration.between(reachedAt, highest)));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// A small jump during a restart shows in the footers only as an early start, which a second
+    /// archiver can have too.
+    private void readStartAfterRestart() throws IOException {
+        for (var entry : segments) {
+            var previous = known.get(entry.first() - 1);
+            if (previous != null
+                    && runsBackward(previous.notBefore(), entry.segment().notBefore())) {
+                log.revisionTime(entry.lineage(), entry.first())
+                        .ifPresent(start -> known.put(start.revision(), start));
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package dev.quorate.restore.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.ErrorCode;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Tests restores to a time after the daemon's clock was wrong. The segments end at revisions 30,
+/// 45 and 60.
+class ClockJumpTest {
+    private static final Duration TWO_HOURS = Duration.ofHours(2);
+
+    @TempDir private Path root;
+    private TestRepository stored;
+
+    @BeforeEach
+    void open() throws Exception {
+        stored = new TestRepository(root);
+    }
+
+    private static RestoreTarget.Time justAfter(long revision) {
+        var time = TestRepository.received(revision).plusSeconds(5);
+        return new RestoreTarget.Time(time, time.toString());
+    }
+
+    private RestorePointResolver resolver() throws Exception {
+        stored.archived();
+        return stored.resolver(
+                Optional.of(new LiveRevision(60, true, TestRepository.received(70))));
+    }
+
+    static List<Arguments> wrongClocks() {
+        var cases = new ArrayList<Arguments>();
+        for (var range :
+                List.of(List.of(20, 22), List.of(29, 32), List.of(31, 45), List.of(58, 60))) {
+            for (int seconds : List.of(7200, 90, -90, -7200)) {
+                cases.add(Arguments.of(range.getFirst(), range.getLast(), seconds, true));
+                // A clock that stays slightly ahead from a restart on leaves no trace in the
+                // archive.
+                if (range.getLast() < 60 || seconds != 90) {
+                    cases.add(Arguments.of(range.getFirst(), range.getLast(), seconds, false));
+                }
+            }
+        }
+        return cases;
+    }
+
+    @ParameterizedTest(name = "revisions {0} to {1} are {2} s ahead; noticed: {3}")
+    @MethodSource("wrongClocks")
+    void neverSelectsAWrongRevisionSilently(int first, int last, int seconds, boolean noticed)
+            throws Exception {
+
+        stored.wrongClock(first, last, Duration.ofSeconds(seconds), noticed);
+        var resolver = resolver();
+
+        for (long truth = 12; truth < 60; truth += 3) {
+            switch (resolver.resolve(justAfter(truth))) {
+                case Resolution.Chosen(var point) -> {
+                    if (point.revision() != truth) {
+                        assertThat(point.warnings())
+                                .as("%d for %d", point.revision(), truth)
+                                .anyMatch(text -> text.contains("clock"));
+                    }
+                }
+                case Resolution.Unreachable refusal -> {
+                    assertThat(refusal.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
+                    assertThat(truth)
+                            .isBetween(
+                                    refusal.before().orElseThrow().revision(),
+                                    refusal.after().orElseThrow().revision());
+                }
+            }
+        }
+    }
+
+    @Test
+    void resolvesTimesAfterAShortJumpAheadExactly() throws Exception {
+        stored.wrongClock(29, 32, TWO_HOURS, true);
+        var resolver = resolver();
+
+        for (long truth : new long[] {28, 33, 44, 55, 60}) {
+            var point = resolver.resolve(justAfter(truth)).orThrow();
+            assertThat(point.revision()).isEqualTo(truth);
+            assertThat(point.warnings()).noneMatch(text -> text.contains("clock"));
+        }
+        assertThat(resolver.resolve(justAfter(31)).orThrow().warnings().getFirst())
+                .contains("any revision from 28 to 31");
+    }
+
+    @Test
+    void showsTheCandidatesForEveryTargetWithATime() throws Exception {
+        stored.wrongClock(29, 32, TWO_HOURS, false);
+        stored.deletes(30, "key-12");
+        var resolver = resolver();
+        var deletion =
+                new RestoreTarget.BeforeDelete(
+                        "key-12".getBytes(StandardCharsets.UTF_8), Optional.of(justAfter(55)));
+
+        for (var target : List.of(justAfter(55), deletion)) {
+            var refusal = ((Resolution.Unreachable) resolver.resolve(target)).exception();
+
+            assertThat(refusal.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
+            assertThat(refusal.remedy()).contains("use --to-revision 28", "use --to-revision 55");
+        }
+    }
+
+    @Test
+    void warnsOfAClockThatWasAheadUntilAfterTheTime() throws Exception {
+        stored.wrongClock(11, 45, Duration.ofSeconds(60), false);
+
+        var point = resolver().resolve(justAfter(25)).orThrow();
+
+        assertThat(point.warnings().getFirst()).startsWith("The recorded times run backward");
+    }
+}
