@@ -66,7 +66,7 @@ class UnreliableBoundariesIT {
     @AfterEach
     void forget() throws Exception {
         proxy.setBehavior(Action.Forward::new);
-        OWNER.succeed("cluster", "forget", name, "--confirm", name);
+        OWNER.succeed("cluster", "forget", name, "--yes");
     }
 
     private static String store() {

@@ -9,7 +9,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.repository.FaultyObjectStore;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.plan.Resolution.Unreachable;
 
 import org.junit.jupiter.api.AfterEach;
@@ -101,6 +105,29 @@ class TargetResolutionTest {
         assertThat(refusal.problem())
                 .contains("archived up to revision 40", "only up to revision 20");
         assertThat(refusal.remedy()).contains("--to-revision 20");
+    }
+
+    @Test
+    void latestDoesNotSkipAnUnreadableSegment() throws Exception {
+        shelf.archived();
+        var newest = shelf.log().catalog().newest().orElseThrow().key();
+        var shown =
+                FaultyObjectStore.unreadable(
+                        Stores.open(new StoreAddress.Directory(shelf.directory())),
+                        newest.text(),
+                        0);
+        var log = ChangeLog.open(shown, "dev", shelf.key.verifyingKey()).catalog();
+        var resolver =
+                new RestorePointResolver(
+                        shelf.restorableCatalog().withLog(log),
+                        shelf.search(log),
+                        (_, _) -> List.of(),
+                        Optional.empty());
+
+        var refusal = ((Unreachable) resolver.resolve(new RestoreTarget.Latest())).exception();
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.OBJECT_UNREADABLE);
+        assertThat(refusal.remedy()).contains("--to-revision 50");
     }
 
     /// The fetch may find another chain.

@@ -3,11 +3,16 @@ package dev.quorate.restore.rebuild;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ForwardingStore;
+import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.TestRepository;
@@ -17,6 +22,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,6 +148,47 @@ class StagedChangesTest {
                 .satisfies(refusal ->
                         assertThat(refusal.remedy())
                                 .endsWith("--to-revision " + TestRepository.LINEAGE + "@499"));
+    }
+
+    private RestoreSource archiveWithUnreadable(String object) throws Exception {
+        var shown =
+                new ForwardingStore(store) {
+                    @Override
+                    public InputStream open(ObjectKey key, long offset) throws IOException {
+                        if (key.text().contains(object)) {
+                            throw ErrorCode.OBJECT_IN_COLD_STORAGE.error("cold", "thaw it");
+                        }
+                        return super.open(key, offset);
+                    }
+                };
+        var holdings = shelf.restorableCatalog();
+        return new RestoreSource(
+                BackupRepository.open(shown, "dev"),
+                ChangeLog.open(shown, "dev", shelf.key.verifyingKey()),
+                holdings.log(),
+                Optional.of(holdings));
+    }
+
+    @Test
+    void unreadableSegmentFailsWithTheErrorOfTheStoreUnlessASnapshotReplacesIt() throws Exception {
+        assertThatExceptionOfType(UnreadableException.class)
+                .isThrownBy(() -> fetch(archiveWithUnreadable("0401-"), 900));
+        Files.delete(root.resolve("spool"));
+        var later = shelf.base(800);
+
+        assertThat(fetch(archiveWithUnreadable("0401-"), 900).base()).isEqualTo(later);
+    }
+
+    @Test
+    void fallsBackToAnotherSnapshotWhenFirstIsUnreadable() throws Exception {
+        shelf.base(450);
+        var chosen = shelf.restorableCatalog().chain(TestRepository.LINEAGE, 460).orElseThrow();
+        var source = archiveWithUnreadable("/data.zst");
+
+        assertThatExceptionOfType(UnreadableException.class)
+                .isThrownBy(() ->
+                        StagedInputs.fetch(source, chosen, shelf.scratch(), listener()).close())
+                .withMessageContaining("0450-");
     }
 
     /// This applies once a member has its data.
