@@ -20,6 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Tests an archived cluster whose store and keys are written by others, and whose age key changes.
 class HostileInputIT {
@@ -39,6 +40,41 @@ class HostileInputIT {
     @AfterEach
     void stop() throws Exception {
         etcd.close();
+    }
+
+    @Test
+    void oddObjectsEndNoKubernetesCommand() throws Exception {
+        var prod = new AdoptedCluster(quorate, etcd, directory);
+        prod.startDaemon();
+        prod.assertArchivesWrites();
+        var key = "/registry/pods/shop/odd";
+        var pod = "{'apiVersion': 'v1', 'kind': 'Pod', 'metadata': {%s}}";
+        long first = prod.put(key, pod.formatted("").replace('\'', '"'));
+        long last = first;
+        for (var metadata :
+                List.of(
+                        "'a': " + "[".repeat(497) + "]".repeat(497),
+                        "'a': " + "[".repeat(290) + "]".repeat(290),
+                        "'deletionTimestamp': '2026-01-02T03:04:05Z', 'deletionGracePeriodSeconds':"
+                                + " 4000000000000000000")) {
+            last = prod.put(key, pod.formatted(metadata).replace('\'', '"'));
+        }
+        etcd.etcdctl("del", key);
+        prod.assertArchivesWrites();
+
+        for (var command :
+                List.of(
+                        "deleted",
+                        "history pod/odd -n shop",
+                        "list --to-revision " + (first + 1))) {
+            var run =
+                    quorate.run("kube %s -c prod -o json".formatted(command).split(" ")).expect(3);
+            assertThat(run.err()).contains("cannot read pods/odd in namespace shop");
+            assertThat(run.json().path("items")).isNotEmpty();
+        }
+        quorate.succeed(
+                ("kube get pod/odd -n shop -c prod --to-revision " + (last - 1)).split(" "));
+        quorate.succeed("restore", "plan", "-c", "prod", "--before-delete", key);
     }
 
     /// The commands run as processes, so that they have the launcher's heap limit.

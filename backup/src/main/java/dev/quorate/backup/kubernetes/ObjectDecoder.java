@@ -1,6 +1,8 @@
 package dev.quorate.backup.kubernetes;
 
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.cfg.JsonNodeFeature;
 import tools.jackson.databind.json.JsonMapper;
@@ -18,9 +20,18 @@ import java.util.Optional;
 public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
     public static final ObjectDecoder DEFAULT = new ObjectDecoder(EncryptionConfig.NONE, "");
 
+    /// Jackson writes at most 500 levels, and a report adds its own around an object.
+    private static final int DEPTH_MAX = 300;
+
     /// Keeps every digit of the numbers in a custom resource.
     static final JsonMapper JSON =
-            JsonMapper.builder()
+            JsonMapper.builder(
+                            JsonFactory.builder()
+                                    .streamReadConstraints(
+                                            StreamReadConstraints.builder()
+                                                    .maxNestingDepth(DEPTH_MAX)
+                                                    .build())
+                                    .build())
                     .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
                     .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
                     .build();
@@ -35,7 +46,10 @@ public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
 
     /// @param key the etcd key, which `aesgcm` authenticates with the value
     public StoredObject decode(byte[] key, byte[] value) throws UnreadableValueException {
-        var plain = encryption.decrypt(key, value);
+        return ObjectGuard.call(() -> parse(encryption.decrypt(key, value)));
+    }
+
+    private static StoredObject parse(byte[] plain) throws UnreadableValueException {
         if (!isEncodedObject(plain)) {
             throw new UnreadableValueException("the value is neither Kubernetes protobuf nor JSON");
         }
@@ -52,9 +66,6 @@ public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
         } catch (JacksonException malformed) {
             // The parser's message quotes the input, which may be secret.
             throw new UnreadableValueException("invalid JSON");
-        } catch (RuntimeException | StackOverflowError hostile) {
-            // Any client can write a value, and one value must not end a scan.
-            throw new UnreadableValueException("the value is malformed or too complex");
         }
     }
 

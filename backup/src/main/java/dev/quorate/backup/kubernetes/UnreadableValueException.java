@@ -32,4 +32,9 @@ public final class UnreadableValueException extends Exception {
     public String reason() {
         return String.valueOf(getMessage());
     }
+
+    /// Returns the warning that names the object.
+    public String warning(ObjectKey key) {
+        return "cannot read %s: %s".formatted(key.text(), reason());
+    }
 }

@@ -32,7 +32,8 @@ import java.util.Comparator;
         description = {
             "List deleted Kubernetes objects, grouped into incidents",
             "Leaves out routine deletions, such as events, leases and objects that controllers"
-                    + " replace. Exits with code 3 if part of the history is missing."
+                    + " replace. Exits with code 3 if part of the history is missing, or an"
+                    + " object is malformed."
         },
         footer = {
             "  quorate kube deleted -c prod --since 1h",
@@ -99,6 +100,7 @@ public final class KubeDeletedCommand extends BaseCommand {
                             terminal.note(
                                     "History ends at revision %d (%s)"
                                             .formatted(end.last(), Text.time(end.notAfter()))));
+            found.warnings().forEach(terminal::warning);
             for (var gap : found.gaps()) {
                 terminal.warning(
                         "cannot search %s: %s"
@@ -109,7 +111,9 @@ public final class KubeDeletedCommand extends BaseCommand {
             found.items().reversed().stream()
                     .max(Comparator.comparingInt(incident -> incident.objects().size()))
                     .ifPresent(largest -> terminal.next(Text.printable(largest.restore())));
-            return found.gaps().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+            return found.gaps().isEmpty() && found.warnings().isEmpty()
+                    ? ExitCode.DONE
+                    : ExitCode.WARNINGS;
         }
     }
 

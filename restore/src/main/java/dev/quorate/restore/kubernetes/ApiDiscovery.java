@@ -62,7 +62,7 @@ final class ApiDiscovery {
                         .body();
         return owner.at("/metadata/uid")
                 .stringValueOpt()
-                .filter(_ -> ObjectRules.deletionRequested(owner).isEmpty())
+                .filter(_ -> !ObjectRules.isTerminating(owner))
                 .map(uid ->
                         ((ObjectNode) reference)
                                 .deepCopy()

@@ -5,16 +5,20 @@ import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.keys.BackupKey;
 
 import org.jspecify.annotations.Nullable;
 
+import tools.jackson.databind.JsonNode;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,18 +39,31 @@ public final class IncidentDetector implements HistoryVisitor {
     private static final Pattern HELM_RELEASE =
             Pattern.compile("(sh\\.helm\\.release\\..*\\.v)(\\d{1,9})");
 
+    private static final int WARNINGS_MAX = 100;
+
     private final ObjectDecoder decoder;
     private final List<Incident> incidents = new ArrayList<>();
     private final List<RevisionRange.Missing> gaps = new ArrayList<>();
     private final Map<ObjectKey, Seen> seen = new HashMap<>();
     private final Map<String, Incident> open = new HashMap<>();
     private final Map<ObjectKey, Incident> deleted = new HashMap<>();
+    private final Map<ObjectKey, String> warnings = new LinkedHashMap<>();
     private long routine;
     private boolean kubernetes;
 
     /// @param owned whether the object has an owner
     /// @param began the change that made the object terminating
     private record Seen(boolean routine, boolean owned, Optional<KeyEvent> began) {}
+
+    /// What the value of an object says about its deletion.
+    private record Traits(boolean terminating, boolean controlled, boolean owned) {
+        static Traits of(ObjectKey key, JsonNode object) {
+            return new Traits(
+                    ObjectRules.deletionRequested(object).isPresent(),
+                    ObjectRules.controller(key, object).isPresent(),
+                    !object.at("/metadata/ownerReferences").isEmpty());
+        }
+    }
 
     /// Related deletions: those in one namespace without a long pause, of a definition with its
     /// custom resources and their dependents, or of one cluster-scoped object.
@@ -110,6 +127,11 @@ public final class IncidentDetector implements HistoryVisitor {
         return List.copyOf(gaps);
     }
 
+    /// Names the first 100 objects with a malformed value. Their deletions are classified by key.
+    public List<String> warnings() {
+        return kubernetes ? List.copyOf(warnings.values()) : List.of();
+    }
+
     /// Returns the number of deletions that were left out.
     public long routine() {
         return routine;
@@ -164,14 +186,21 @@ public final class IncidentDetector implements HistoryVisitor {
             }
         }
         try {
-            var object = decoder.decode(change.key(), change.value()).json();
+            var object = decoder.decode(change.key(), change.value());
+            var traits = ObjectGuard.call(() -> Traits.of(key, object.json()));
             var earlier = Optional.ofNullable(seen.get(key)).flatMap(Seen::began);
-            var began = earlier.or(() -> ObjectRules.deletionRequested(object).map(_ -> change));
-            var controlled = ObjectRules.controller(key, object).isPresent();
-            var owned = !object.at("/metadata/ownerReferences").isEmpty();
-            seen.put(key, new Seen(controlled && ObjectRules.isReplica(key), owned, began));
+            var began = earlier;
+            if (earlier.isEmpty() && traits.terminating()) {
+                began = Optional.of(change);
+            }
+            seen.put(
+                    key,
+                    new Seen(
+                            traits.controlled() && ObjectRules.isReplica(key),
+                            traits.owned(),
+                            began));
             if (change.kind() == KeyEvent.Kind.CREATED
-                    && (controlled || ObjectRules.service(key).isPresent())) {
+                    && (traits.controlled() || ObjectRules.service(key).isPresent())) {
                 hide(key);
             }
             if (ObjectRules.isContainer(key) && earlier.isEmpty() && began.isPresent()) {
@@ -180,7 +209,11 @@ public final class IncidentDetector implements HistoryVisitor {
                 incident.objectsFirst = incident.objects.size() > 1;
             }
         } catch (UnreadableValueException unreadable) {
-            // The deletion is then classified by its key alone.
+            // Encrypted values are normal, and this search does not need their keys.
+            if (unreadable.kind() == UnreadableValueException.Kind.ENCODING
+                    && warnings.size() < WARNINGS_MAX) {
+                warnings.putIfAbsent(key, unreadable.warning(key));
+            }
         }
     }
 

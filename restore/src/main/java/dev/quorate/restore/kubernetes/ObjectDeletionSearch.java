@@ -10,6 +10,7 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 
 import java.io.IOException;
@@ -117,7 +118,8 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     }
 
     private Optional<Instant> requested(KeyEvent change) throws UnreadableValueException {
-        return ObjectRules.deletionRequested(decoder.decode(change.key(), change.value()).json());
+        var object = decoder.decode(change.key(), change.value());
+        return ObjectGuard.call(() -> ObjectRules.deletionRequested(object.json()));
     }
 
     private void read(

@@ -11,7 +11,6 @@ import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,9 +51,8 @@ public final class ObjectRestorer {
             throws InterruptedException {
         var name = selection.targetNamespace();
         if (!name.isEmpty()
-                && ObjectRules.deletionRequested(
-                                api.get(KubeClient.path("v1", "", "namespaces", name)).body())
-                        .isPresent()) {
+                && ObjectRules.isTerminating(
+                        api.get(KubeClient.path("v1", "", "namespaces", name)).body())) {
             throw ErrorCode.KUBE_TERMINATING.error(
                     "cannot restore into namespace %s: it is still terminating".formatted(name),
                     "kubectl describe namespace %s  # shows what remains; retry when the namespace is gone"
@@ -69,7 +67,7 @@ public final class ObjectRestorer {
         var restorer = new ObjectRestorer(api);
         for (var entry : contents.entries()) {
             var step = new ObjectStep(entry);
-            restorer.plan(step, selection.names(step.key));
+            step.guard(() -> restorer.plan(step, selection.names(step.key)));
             restorer.steps.add(step);
             if (step.is("customresourcedefinitions") && step.action == Action.CREATE) {
                 restorer.definitions.put(step.key, step);
@@ -86,12 +84,11 @@ public final class ObjectRestorer {
     }
 
     private void plan(ObjectStep step, boolean named) throws InterruptedException {
-        if (step.entry.object().isEmpty()) {
-            step.set(Action.FAILED, step.entry.problem());
+        if (step.action == Action.FAILED) {
             return;
         }
-        var stored = step.entry.object().get();
-        var terminating = ObjectRules.deletionRequested(stored.json()).isPresent();
+        var stored = step.entry.object().orElseThrow();
+        var terminating = ObjectRules.isTerminating(stored.json());
         if (terminating && step.is("namespaces")) {
             throw ErrorCode.KUBE_TERMINATING.error(
                     "cannot restore namespace %s from this point: it was already terminating, so objects may be missing"
@@ -200,47 +197,53 @@ public final class ObjectRestorer {
     public void validate() throws InterruptedException {
         var absent = new HashSet<String>();
         for (var step : steps) {
-            if (step.action != Action.CREATE) {
-                continue;
+            if (step.action == Action.CREATE) {
+                step.guard(() -> validate(step, absent));
             }
-            var response = post(step, true);
-            var needed =
-                    response.body().at("/details/kind").asString("")
-                            + "/"
-                            + response.body().at("/details/name").asString("");
-            if (response.ok() || response.alreadyExists()) {
-                step.action = Action.VALIDATED;
-            } else if (!absent.contains(needed)
-                    && !absent.contains("customresourcedefinitions/" + step.key.qualifiedResource())
-                    && !absent.contains(
-                            "serviceaccounts/"
-                                    + step.body.at("/spec/serviceAccountName").asString(""))) {
-                step.set(Action.FAILED, explain(step, response.message()));
-            }
-            absent.add(step.key.resource() + "/" + step.key.name());
         }
     }
 
+    private void validate(ObjectStep step, Set<String> absent) throws InterruptedException {
+        var response = post(step, true);
+        var needed =
+                response.body().at("/details/kind").asString("")
+                        + "/"
+                        + response.body().at("/details/name").asString("");
+        if (response.ok() || response.alreadyExists()) {
+            step.action = Action.VALIDATED;
+        } else if (!absent.contains(needed)
+                && !absent.contains("customresourcedefinitions/" + step.key.qualifiedResource())
+                && !absent.contains(
+                        "serviceaccounts/"
+                                + step.body.at("/spec/serviceAccountName").asString(""))) {
+            step.set(Action.FAILED, explain(step, response.message()));
+        }
+        absent.add(step.key.resource() + "/" + step.key.name());
+    }
+
     /// Creates the objects. An object that the server rejects does not stop the others.
-    public void apply() throws IOException, InterruptedException {
+    public void apply() throws InterruptedException {
         for (var step : steps) {
-            if (step.action == Action.CREATE && step.releaseVolume(api)) {
-                create(step);
+            if (step.action == Action.CREATE) {
+                step.guard(() -> create(step));
             }
         }
         // The new definitions have added kinds.
         discovery = new ApiDiscovery(api);
         for (var step : steps) {
             if (step.ownersPending) {
-                addOwners(step);
+                step.guard(() -> addOwners(step));
             }
             if (step.action == Action.CREATED) {
-                checkPods(step);
+                step.guard(() -> checkPods(step));
             }
         }
     }
 
-    private void create(ObjectStep step) throws IOException, InterruptedException {
+    private void create(ObjectStep step) throws InterruptedException {
+        if (!step.releaseVolume(api)) {
+            return;
+        }
         var response = post(step, false);
         // The server takes a few seconds to serve the kind of a new definition.
         var deadline = Deadline.after(DEFINITION_TIMEOUT);

@@ -6,6 +6,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -63,6 +64,7 @@ public final class ObjectRules {
                     "cronjobs",
                     "resourcequotas");
 
+    private static final Instant TIME_MAX = Instant.parse("9999-12-31T23:59:59Z");
     private static final Pattern NODE_PORT = Pattern.compile("\\.nodePort: Invalid value: (\\d+)");
 
     private ObjectRules() {}
@@ -139,15 +141,24 @@ public final class ObjectRules {
                 .findFirst();
     }
 
+    static boolean isTerminating(JsonNode object) {
+        return object.at("/metadata/deletionTimestamp").isString();
+    }
+
     /// Returns when the deletion of an object was requested; empty if it is not terminating.
+    ///
+    /// @throws DateTimeException if the time is one that callers could not compute with or print
     static Optional<Instant> deletionRequested(JsonNode object) {
-        return object.at("/metadata/deletionTimestamp")
-                .stringValueOpt()
-                .map(time ->
-                        Instant.parse(time)
-                                .minusSeconds(
-                                        object.at("/metadata/deletionGracePeriodSeconds")
-                                                .asLong(0)));
+        if (!isTerminating(object)) {
+            return Optional.empty();
+        }
+        var due = Instant.parse(object.at("/metadata/deletionTimestamp").asString());
+        var requested =
+                due.minusSeconds(object.at("/metadata/deletionGracePeriodSeconds").asLong(0));
+        if (requested.isBefore(Instant.EPOCH) || requested.isAfter(TIME_MAX)) {
+            throw new DateTimeException("the time of the deletion is out of range");
+        }
+        return Optional.of(requested);
     }
 
     /// Returns a copy without the fields that the server or a controller must assign.

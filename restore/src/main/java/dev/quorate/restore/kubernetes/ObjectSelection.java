@@ -3,6 +3,7 @@ package dev.quorate.restore.kubernetes;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.kubernetes.StoredObject;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
@@ -35,14 +36,30 @@ public record ObjectSelection(String kind, String namespace, String name) {
     /// An object in a backup.
     ///
     /// @param object empty if the value is unreadable, for the reason in `problem`
-    public record Entry(ObjectKey key, Optional<StoredObject> object, String problem) {
+    /// @param owners the UIDs of the object's owners
+    public record Entry(
+            ObjectKey key,
+            Optional<StoredObject> object,
+            String problem,
+            String uid,
+            List<String> owners) {
+        static Entry of(ObjectKey key, StoredObject object) {
+            var metadata = object.json().path("metadata");
+            return new Entry(
+                    key,
+                    Optional.of(object),
+                    "",
+                    metadata.path("uid").asString(""),
+                    metadata.path("ownerReferences").findValuesAsString("uid"));
+        }
+
+        static Entry unreadable(ObjectKey key, UnreadableValueException cause) {
+            return new Entry(key, Optional.empty(), cause.reason(), "", List.of());
+        }
+
         JsonNode at(String pointer) {
             return object.map(stored -> stored.json().at(pointer))
                     .orElse(MissingNode.getInstance());
-        }
-
-        private List<String> owners() {
-            return at("/metadata/ownerReferences").findValuesAsString("uid");
         }
 
         /// Returns the UIDs and keys of the objects whose deletion also deletes this object.
@@ -52,10 +69,6 @@ public record ObjectSelection(String kind, String namespace, String name) {
             parents.add(ObjectRules.definition(key));
             ObjectRules.service(key).ifPresent(parents::add);
             return parents;
-        }
-
-        private String uid() {
-            return at("/metadata/uid").asString("");
         }
     }
 
@@ -165,12 +178,18 @@ public record ObjectSelection(String kind, String namespace, String name) {
 
     private static void add(
             Entry entry, Map<String, List<Entry>> owned, Map<ObjectKey, Entry> ordered) {
-        // Removing the list ends a cycle of owners.
-        var first = owned.remove(entry.uid());
-        if (first != null && !ObjectRules.isPrerequisite(entry.key())) {
-            first.forEach(each -> add(each, owned, ordered));
+        // A long chain of owners would overflow the call stack.
+        var pending = new ArrayDeque<>(List.of(entry));
+        while (!pending.isEmpty()) {
+            var next = pending.getFirst();
+            // Removing the list ends a cycle of owners.
+            var first = owned.remove(next.uid());
+            if (first != null && !ObjectRules.isPrerequisite(next.key())) {
+                first.reversed().forEach(pending::addFirst);
+            } else {
+                ordered.putIfAbsent(next.key(), pending.removeFirst());
+            }
         }
-        ordered.putIfAbsent(entry.key(), entry);
     }
 
     private static void forEach(
@@ -187,9 +206,10 @@ public record ObjectSelection(String kind, String namespace, String name) {
 
     private static Entry decode(ObjectKey key, BackupKey stored, ObjectDecoder decoder) {
         try {
-            return new Entry(key, Optional.of(decoder.decode(stored.key(), stored.value())), "");
+            return ObjectGuard.call(
+                    () -> Entry.of(key, decoder.decode(stored.key(), stored.value())));
         } catch (UnreadableValueException unreadable) {
-            return new Entry(key, Optional.empty(), unreadable.reason());
+            return Entry.unreadable(key, unreadable);
         }
     }
 }

@@ -1,6 +1,8 @@
 package dev.quorate.restore.kubernetes;
 
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 import dev.quorate.restore.kubernetes.ObjectSelection.Entry;
 
@@ -30,10 +32,35 @@ final class ObjectStep {
     ObjectStep(Entry entry) {
         this.entry = entry;
         this.key = entry.key();
-        this.body =
-                entry.object()
-                        .map(stored -> ObjectRules.stripped(key, stored.json()))
-                        .orElseGet(JsonNodeFactory.instance::objectNode);
+        this.body = JsonNodeFactory.instance.objectNode();
+        if (entry.object().isEmpty()) {
+            set(Action.FAILED, entry.problem());
+            return;
+        }
+        try {
+            ObjectGuard.call(() ->
+                    body.setAll(ObjectRules.stripped(key, entry.object().orElseThrow().json())));
+        } catch (UnreadableValueException odd) {
+            set(Action.FAILED, odd.reason());
+        }
+    }
+
+    /// A part of the restore of one object.
+    @FunctionalInterface
+    interface Part {
+        void run() throws InterruptedException;
+    }
+
+    /// Runs a part. If the object's content makes it fail, only this object fails.
+    void guard(Part part) throws InterruptedException {
+        try {
+            ObjectGuard.call(() -> {
+                part.run();
+                return this;
+            });
+        } catch (UnreadableValueException odd) {
+            set(Action.FAILED, odd.reason());
+        }
     }
 
     boolean is(String resource) {
@@ -104,7 +131,7 @@ final class ObjectStep {
         set(Action.EXISTS, "");
         ownersPending = live.at("/metadata/annotations").has(ObjectRestorer.OWNERS_PENDING);
         liveOwners = live.at("/metadata/ownerReferences");
-        if (ObjectRules.deletionRequested(live).isPresent()) {
+        if (ObjectRules.isTerminating(live)) {
             set(Action.FAILED, "still terminating; retry when the object is gone");
         } else if (abandonedVolume) {
             set(
@@ -146,7 +173,7 @@ final class ObjectStep {
                                 && bound.path("name").asString("").equals(key.name()));
         if (!volume.ok() && !volume.notFound()) {
             set(Action.FAILED, "cannot check volume %s: %s".formatted(name, volume.message()));
-        } else if (volume.ok() && ours && ObjectRules.deletionRequested(volume.body()).isEmpty()) {
+        } else if (volume.ok() && ours && !ObjectRules.isTerminating(volume.body())) {
             this.volume = Optional.of(volume.body());
             detail = "binds to volume " + name;
             if (volume.body()

@@ -18,6 +18,7 @@ import dev.quorate.restore.kubernetes.IncidentDetector.Incident;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Instant;
 
@@ -168,6 +169,28 @@ class IncidentDetectorTest {
 
         create("pods/shop/a", "");
         assertThat(detector.sawKubernetes()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                TERMINATING + ", deletionGracePeriodSeconds: 4000000000000000000",
+                "deletionTimestamp: soon",
+                "deletionTimestamp: '-1000000000-01-01T00:00:00Z'"
+            })
+    void reportsAnOddObjectOnceAndContinues(String metadata) {
+        update("pods/shop/odd", metadata);
+        update("pods/shop/odd", metadata);
+        change(KeyEvent.Kind.CHANGED, "secrets/shop/db", "k8s:enc:kms:v2:a:b");
+        delete("pods/shop/odd");
+        delete("secrets/shop/db");
+
+        assertThat(incident().objects())
+                .containsExactly(key("pods/shop/odd"), key("secrets/shop/db"));
+        assertThat(detector.warnings())
+                .singleElement()
+                .asString()
+                .startsWith("cannot read pods/odd in namespace shop");
     }
 
     private Incident incident() {

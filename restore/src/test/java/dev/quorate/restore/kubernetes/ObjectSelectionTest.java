@@ -105,6 +105,30 @@ class ObjectSelectionTest {
     }
 
     @Test
+    void reportsAnOddObjectAndSelectsTheOthers() throws Exception {
+        put("pods/shop/odd", object("ownerReferences: [{uid: {a: b}}]"));
+        put("pods/shop/web", object(""));
+
+        var contents = read(new ObjectSelection("pod", "shop", "web"));
+
+        assertPaths(contents.entries(), "pods/shop/web");
+        assertPaths(contents.unreadable(), "pods/shop/odd");
+    }
+
+    @Test
+    void ordersALongChainOfOwners() throws Exception {
+        var pod =
+                "{\"kind\":\"Pod\",\"metadata\":{\"uid\":\"%d\",\"ownerReferences\":[{\"uid\":\"%d\"}]}}";
+        for (int i = 0; i < 10_000; i++) {
+            put("pods/shop/p" + i, pod.formatted(i, i - 1));
+        }
+
+        var entries = read(new ObjectSelection("pod", "shop", "p0")).entries();
+
+        assertThat(entries.getFirst().key().name()).isEqualTo("p9999");
+    }
+
+    @Test
     void escapesANameWithALineBreak() {
         assertThat(new ObjectSelection("roles", "shop", "x\ntouch X;").arguments())
                 .containsExactly("roles/x\\x0atouch\\x20X\\x3b", "-n", "shop");

@@ -49,6 +49,17 @@ class ObjectStepTest {
     }
 
     @Test
+    void failsOnlyItsOwnObjectIfARuleThrows() throws Exception {
+        var stored = new StoredObject(yaml("metadata: {annotations: text}"), List.of());
+        var step = new ObjectStep(ObjectSelection.Entry.of(key("pods/shop/odd"), stored));
+
+        step.guard(() -> step.body.withObject("/metadata/annotations"));
+
+        assertThat(step.action).isEqualTo(Action.FAILED);
+        assertThat(step.detail).contains("malformed");
+    }
+
+    @Test
     void leavesAnObjectToItsControllerUnlessItIsNamed() {
         var account = step("serviceaccounts/shop/robot", CONTROLLED);
         var onlyOwned = step("pods/shop/a", "metadata: {ownerReferences: [{uid: owner}]}");
@@ -170,6 +181,6 @@ class ObjectStepTest {
 
     private static ObjectStep step(String path, String fields) {
         var stored = new StoredObject(yaml(fields), List.of());
-        return new ObjectStep(new ObjectSelection.Entry(key(path), Optional.of(stored), ""));
+        return new ObjectStep(ObjectSelection.Entry.of(key(path), stored));
     }
 }

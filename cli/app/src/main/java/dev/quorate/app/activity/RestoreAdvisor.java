@@ -140,6 +140,9 @@ final class RestoreAdvisor {
 
     /// Returns the revision before the earliest incident.
     private long addKubeCommands(KubeDeletionService.Incidents found, Minute first) {
+        found.warnings().stream()
+                .limit(BURSTS_MAX)
+                .forEach(warning -> notes.add("The search " + warning + "."));
         var incidents =
                 found.items().stream()
                         .filter(incident ->

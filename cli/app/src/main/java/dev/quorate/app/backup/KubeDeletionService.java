@@ -39,12 +39,14 @@ public record KubeDeletionService(BackupScope scope) {
 
     /// @param items oldest first
     /// @param routine the number of deletions that were left out
+    /// @param warnings the objects whose values are malformed
     /// @param newest the newest part of the history; later changes were not searched
     /// @param kubernetes whether the searched history has values that an API server wrote
     public record Incidents(
             List<Incident> items,
             long routine,
             List<HistoryEntry.Gap> gaps,
+            List<String> warnings,
             @JsonIgnore Optional<RevisionRange> newest,
             @JsonIgnore boolean kubernetes) {}
 
@@ -92,6 +94,7 @@ public record KubeDeletionService(BackupScope scope) {
                 items,
                 detector.routine(),
                 detector.gaps().stream().map(HistoryEntry::of).toList(),
+                detector.warnings(),
                 newest,
                 detector.sawKubernetes());
     }

@@ -19,6 +19,7 @@ import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
+import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.backup.kubernetes.StoredObject;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
@@ -68,18 +69,10 @@ public record ObjectService(
                 (key, stored) -> {
                     try {
                         var object = decoder.decode(stored.key(), stored.value());
-                        var metadata = object.json().path("metadata");
-                        if (labels.matches(object)) {
-                            items.add(
-                                    new Listed(
-                                            key,
-                                            Optional.of(object.kind()),
-                                            stored.modRevision(),
-                                            metadata.path("creationTimestamp").stringValueOpt(),
-                                            metadata.hasNonNull("deletionTimestamp")));
-                        }
+                        ObjectGuard.call(() -> listed(key, stored, object, labels))
+                                .ifPresent(items::add);
                     } catch (UnreadableValueException unreadable) {
-                        warnings.add(cannotRead(key, unreadable));
+                        warnings.add(unreadable.warning(key));
                         items.add(
                                 new Listed(
                                         key,
@@ -93,6 +86,21 @@ public record ObjectService(
         return new ObjectReport<>(items, List.copyOf(warnings));
     }
 
+    private static Optional<Listed> listed(
+            ObjectKey key, BackupKey stored, StoredObject object, LabelSelector labels) {
+        if (!labels.matches(object)) {
+            return Optional.empty();
+        }
+        var metadata = object.json().path("metadata");
+        return Optional.of(
+                new Listed(
+                        key,
+                        Optional.of(object.kind()),
+                        stored.modRevision(),
+                        metadata.path("creationTimestamp").stringValueOpt(),
+                        metadata.hasNonNull("deletionTimestamp")));
+    }
+
     /// Returns the manifest of the one matching object, or no item if the object is unreadable.
     public ObjectReport<ObjectNode> get(BackupKeys keys, ProgressListener progress)
             throws IOException, InterruptedException {
@@ -103,7 +111,7 @@ public record ObjectService(
         var warnings = new LinkedHashSet<String>();
         var manifest =
                 decode(key, stored.key(), stored.value(), warnings)
-                        .map(object -> presenter.manifest(object, stored.modRevision()));
+                        .flatMap(object -> manifest(key, object, stored.modRevision(), warnings));
         if (manifest.filter(presenter::masks).isPresent()) {
             progress.note(
                     "The data and annotations of the Secret are masked. Add --show-secrets to print"
@@ -196,9 +204,7 @@ public record ObjectService(
                     if (later != null) {
                         var before = decode(key, stored.key(), stored.value(), warnings);
                         var after = decode(key, stored.key(), later, warnings);
-                        var changes =
-                                before.flatMap(
-                                        old -> after.map(object -> presenter.changes(old, object)));
+                        var changes = changes(key, before, after, warnings);
                         if (changes.isEmpty() || !changes.get().isEmpty()) {
                             items.add(new Difference(key, "update", changes.orElse(List.of())));
                         }
@@ -237,13 +243,37 @@ public record ObjectService(
             }
             return Optional.of(object);
         } catch (UnreadableValueException unreadable) {
-            warnings.add(cannotRead(key, unreadable));
+            warnings.add(unreadable.warning(key));
             return Optional.empty();
         }
     }
 
-    private static String cannotRead(ObjectKey key, UnreadableValueException cause) {
-        return "cannot read %s: %s".formatted(key.text(), cause.reason());
+    private Optional<ObjectNode> manifest(
+            ObjectKey key, StoredObject object, long revision, Set<String> warnings) {
+        try {
+            return Optional.of(ObjectGuard.call(() -> presenter.manifest(object, revision)));
+        } catch (UnreadableValueException unreadable) {
+            warnings.add(unreadable.warning(key));
+            return Optional.empty();
+        }
+    }
+
+    /// Returns empty unless both versions are readable.
+    private Optional<List<ObjectPresenter.FieldChange>> changes(
+            ObjectKey key,
+            Optional<StoredObject> before,
+            Optional<StoredObject> after,
+            Set<String> warnings) {
+        if (before.isEmpty() || after.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(
+                    ObjectGuard.call(() -> presenter.changes(before.get(), after.get())));
+        } catch (UnreadableValueException unreadable) {
+            warnings.add(unreadable.warning(key));
+            return Optional.empty();
+        }
     }
 
     /// Like kubectl, prefers a built-in kind to a custom resource with the same name.
@@ -314,8 +344,7 @@ public record ObjectService(
                                     event.notAfter(),
                                     event.timed(),
                                     op,
-                                    before.flatMap(old ->
-                                            after.map(object -> presenter.changes(old, object)))));
+                                    changes(key, before, after, warnings)));
         }
 
         @Override
