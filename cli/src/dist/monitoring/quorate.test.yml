@@ -255,6 +255,20 @@ tests:
               summary: "Backups of bad were deleted or overwritten outside Quorate."
               description: "Run: quorate cluster status -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
+  - name: QuorateSpoolFull
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", type="SpoolFull", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", type="SpoolFull", severity="critical"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateSpoolFull
+        exp_alerts:
+          - exp_labels: {cluster: bad, type: SpoolFull, severity: critical}
+            exp_annotations:
+              summary: "Archiving of bad has stopped, because the spool is full."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-spool-is-full"
   - name: QuorateJobOverdue
     interval: 1m
     input_series:

@@ -2,8 +2,10 @@ package dev.quorate;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 
 /// An error that an operator must act on: what happened, what is unchanged, and what to do next.
 ///
@@ -33,12 +35,14 @@ public class OperatorException extends RuntimeException {
         this.remedy = remedy;
     }
 
-    /// Returns a copy with one entry for the `details` of the JSON error.
+    /// Returns a copy with one more entry for the `details` of the JSON error.
     ///
     /// @param value a string, number, list or record
     public OperatorException with(String name, Object value) {
         var copy = withProblem(problem());
-        copy.details = Map.of(name, value);
+        var all = new TreeMap<>(details);
+        all.put(name, value);
+        copy.details = Collections.unmodifiableMap(all);
         return copy;
     }
 

@@ -130,6 +130,13 @@ groups:
           summary: "Backups of {{ $labels.cluster }} were deleted or overwritten outside Quorate."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
+      - alert: QuorateSpoolFull
+        expr: quorate_cluster_condition{type="SpoolFull"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Archiving of {{ $labels.cluster }} has stopped, because the spool is full."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-spool-is-full"
       - alert: QuorateJobOverdue
         expr: >
           time() - quorate_backup_schedule_last_success_timestamp_seconds

@@ -33,6 +33,9 @@ public final class DurableFiles {
     public static final FileAttribute<?> OWNER_DIRECTORY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
+    /// The size up to which a replaced file may use the [DiskReserve].
+    private static final int RECORD_BYTES_MAX = 1 << 20;
+
     private DurableFiles() {}
 
     /// Replaces a file. Readers see the old or the new content, never a part. Of several concurrent
@@ -47,11 +50,14 @@ public final class DurableFiles {
     }
 
     private static void replace(Path file, byte[] content, boolean sync) throws IOException {
+        if (content.length > RECORD_BYTES_MAX) {
+            DiskReserve.require(parent(file), content.length);
+        }
         var partial =
                 file.resolveSibling(
                         "." + file.getFileName() + "." + UUID.randomUUID() + ".partial");
         try {
-            try (var channel = create(partial)) {
+            try (var channel = FileChannel.open(partial, Set.of(CREATE_NEW, WRITE), OWNER_FILE)) {
                 writeFully(channel, content);
                 if (sync) {
                     channel.force(true);
@@ -157,21 +163,21 @@ public final class DurableFiles {
         parent.deleteDirectory(name);
     }
 
-    /// Creates a file that must not exist yet, and opens it for writing.
+    /// Creates a file that must not exist yet, and opens it for writing up to the [DiskReserve].
     public static FileChannel create(Path file) throws IOException {
-        return FileChannel.open(file, Set.of(CREATE_NEW, WRITE), OWNER_FILE);
+        return DiskReserve.open(file, CREATE_NEW);
     }
 
-    /// Opens a file for appending, and creates it if needed.
+    /// Opens a file for appending up to the [DiskReserve], and creates it if needed.
     public static FileChannel append(Path file) throws IOException {
-        return FileChannel.open(file, Set.of(CREATE, APPEND), OWNER_FILE);
+        return DiskReserve.open(file, CREATE, APPEND);
     }
 
     /// Appends a line. If a crash has truncated the last line, that line is terminated first, so
     /// that the new line is readable.
     public static void appendLine(Path file, String line) throws IOException {
         var torn = Files.exists(file) && !endsWithLine(file);
-        try (var channel = append(file)) {
+        try (var channel = FileChannel.open(file, Set.of(CREATE, APPEND), OWNER_FILE)) {
             writeFully(channel, ((torn ? "\n" : "") + line + "\n").getBytes(UTF_8));
             channel.force(true);
         }

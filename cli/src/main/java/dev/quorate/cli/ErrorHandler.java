@@ -9,10 +9,12 @@ import dev.quorate.app.Errors;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
+import dev.quorate.io.DiskReserve;
 
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -50,6 +52,7 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
                                         ? late.problem()
                                         : problem),
                         parsed);
+        failure = withReserveOverride(failure, commandLine);
         if (commandLine.getCommand() instanceof BaseCommand command) {
             failure = failure.withRemedy(command.complete(failure.remedy()));
         }
@@ -86,6 +89,18 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
         err.println("next:  " + remedy);
         err.flush();
         return Failure.BAD_INPUT.exitCode();
+    }
+
+    /// Offers the override if the command has it, and only the reserve is in the way.
+    private static OperatorException withReserveOverride(
+            OperatorException failure, CommandLine commandLine) {
+        if (!failure.details().containsKey(DiskReserve.DETAIL)
+                || commandLine.getCommandSpec().findOption(DiskReserveOption.NAME) == null) {
+            return failure;
+        }
+        return failure.withRemedy(
+                "%s\nrun the same command with %s  # only if no running member needs that disk"
+                        .formatted(failure.remedy(), DiskReserveOption.NAME));
     }
 
     private static void print(OperatorException failure, CommandLine commandLine) {

@@ -2,6 +2,7 @@ package dev.quorate.cli;
 
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryRangeOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyOptions;
@@ -43,27 +44,18 @@ final class HelpLayout {
 
     /// Headings for options that several classes declare. These take precedence over [#BY_CLASS].
     private static final Map<String, String> BY_NAME =
-            Map.of(
-                    "--recipient",
-                    "Encryption and signatures",
-                    "--deleted-before",
-                    "Restore target",
-                    "--from-file",
-                    "Restore target",
-                    "--confirm",
-                    "Confirmation",
-                    "--timeout",
-                    "Timeouts",
-                    "--wait",
-                    "Timeouts",
-                    "--output",
-                    "Output",
-                    "--verbose",
-                    "Output",
-                    "--help",
-                    "Output",
-                    "--version",
-                    "Output");
+            Map.ofEntries(
+                    Map.entry("--recipient", "Encryption and signatures"),
+                    Map.entry("--deleted-before", "Restore target"),
+                    Map.entry("--from-file", "Restore target"),
+                    Map.entry(DiskReserveOption.NAME, "Safety overrides"),
+                    Map.entry("--confirm", "Confirmation"),
+                    Map.entry("--timeout", "Timeouts"),
+                    Map.entry("--wait", "Timeouts"),
+                    Map.entry("--output", "Output"),
+                    Map.entry("--verbose", "Output"),
+                    Map.entry("--help", "Output"),
+                    Map.entry("--version", "Output"));
 
     private static final Map<Class<?>, String> BY_CLASS =
             Map.of(

@@ -6,14 +6,17 @@ import dev.quorate.app.Errors;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.WaitNotice;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.DaemonLog;
+import dev.quorate.io.DiskReserve;
 
 import picocli.CommandLine;
 import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -66,7 +69,7 @@ public final class Main {
     /// Wraps an `Error`, because picocli passes only exceptions to the error handler.
     private static int execute(ParseResult parsed) {
         try {
-            int code = new RunLast().execute(parsed);
+            int code = runWithReserve(parsed);
             return code == ExitCode.DONE
                             && parsed.asCommandLineList().getLast().getCommand()
                                     instanceof BaseCommand command
@@ -83,6 +86,18 @@ public final class Main {
                 command.finish();
             }
         }
+    }
+
+    private static int runWithReserve(ParseResult parsed) {
+        ParseResult command = parsed.asCommandLineList().getLast().getParseResult();
+        var toFile = command.matchedOption("--to-file");
+        if (toFile != null && toFile.getValue() instanceof Path file) {
+            DiskReserve.register(file.toAbsolutePath().resolveSibling(""), "--to-file");
+        }
+        if (command.matchedOptionValue(DiskReserveOption.NAME, false)) {
+            return DiskReserve.suspendDuring(() -> new RunLast().execute(parsed));
+        }
+        return new RunLast().execute(parsed);
     }
 
     /// Selects slf4j-simple, which starts faster than Logback. The daemon selects Logback instead.

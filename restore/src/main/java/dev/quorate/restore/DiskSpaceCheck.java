@@ -1,7 +1,8 @@
 package dev.quorate.restore;
 
 import dev.quorate.OperatorException;
-import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.io.DiskReserve;
+import dev.quorate.restore.install.EtcdutlRestore;
 
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -19,13 +20,10 @@ import java.util.Objects;
 /// @param file the location of the rebuilt snapshot
 /// @param members one directory for each member that has no data yet; it need not exist
 public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
-    /// etcd preallocates 64 MB for each WAL segment and keeps the next one ready
-    /// (`server/storage/wal/wal.go`, SegmentSizeBytes; `file_pipeline.go`).
-    private static final long WAL_BYTES = 2 * 64_000_000L;
 
     /// Returns the space needed for the rebuilt snapshot and the data directories of the members.
     public static long bytesFor(long bytes, int members) {
-        return bytes + members * (bytes + WAL_BYTES);
+        return bytes + members * (bytes + EtcdutlRestore.WAL_BYTES);
     }
 
     private record Part(Path place, long bytes) {}
@@ -34,15 +32,16 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
     void requireSpace() throws IOException {
         var parts = new ArrayList<Part>();
         parts.add(new Part(existing(file), bytes));
-        members.forEach(member -> parts.add(new Part(existing(member), bytes + WAL_BYTES)));
+        members.forEach(
+                member -> parts.add(new Part(existing(member), bytes + EtcdutlRestore.WAL_BYTES)));
         var disks = new HashMap<FileStore, List<Part>>();
         for (var part : parts) {
             disks.computeIfAbsent(Files.getFileStore(part.place()), _ -> new ArrayList<>())
                     .add(part);
         }
         for (var together : disks.values()) {
-            new ScratchDirectory(together.getFirst().place())
-                    .requireSpace(together.stream().mapToLong(Part::bytes).sum());
+            DiskReserve.require(
+                    together.getFirst().place(), together.stream().mapToLong(Part::bytes).sum());
         }
     }
 

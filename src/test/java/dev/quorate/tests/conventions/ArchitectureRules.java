@@ -137,6 +137,8 @@ final class ArchitectureRules {
                         .resideOutsideOfPackages("dev.quorate.cli.demo", "dev.quorate.cli.startup")
                         .should(new ChangeAnalysis()));
         rules.put("waits use Deadline", waitsUseDeadline());
+        rules.put("writers leave the disk reserve", GuardRules.writersLeaveTheReserve());
+        rules.put("objects are read inside the guard", GuardRules.objectsAreReadInsideTheGuard());
         rules.put("plan uses only spec and values of observe", planUsesOnlyValues());
         rules.put("pure code uses no I/O, threads or libraries", pureUsesNoIo());
         rules.put("pure code uses no clock or random numbers", pureIsDeterministic());

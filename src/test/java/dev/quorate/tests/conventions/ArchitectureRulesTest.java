@@ -33,6 +33,31 @@ class ArchitectureRulesTest {
     private static final List<Planted> VIOLATIONS =
             List.of(
                     planted(
+                            "writers leave the disk reserve",
+                            "dev.quorate.restore.Streamer",
+                            "class Streamer { Object w(java.nio.file.Path p) throws Exception {"
+                                    + " return java.nio.file.Files.newOutputStream(p); } }"),
+                    planted(
+                            "writers leave the disk reserve",
+                            "dev.quorate.restore.Copier",
+                            "class Copier { Object w(java.nio.file.Path p) throws Exception {"
+                                    + " return java.nio.file.Files.copy(p, p); } }"),
+                    planted(
+                            "writers leave the disk reserve",
+                            "dev.quorate.restore.Opener",
+                            "class Opener { Object w(java.nio.file.Path p) throws Exception {"
+                                    + " return java.nio.file.StandardOpenOption.WRITE; } }"),
+                    planted(
+                            "writers leave the disk reserve",
+                            "dev.quorate.restore.Spawner",
+                            "class Spawner { Object w(java.nio.file.Path p) throws Exception {"
+                                    + " return new ProcessBuilder().start(); } }"),
+                    planted(
+                            "objects are read inside the guard",
+                            "dev.quorate.restore.Scan",
+                            "class Scan { dev.quorate.backup.kubernetes.StoredObject o;"
+                                    + " void rule() { o.json(); } void scan() { rule(); } }"),
+                    planted(
                             "core services do not use features",
                             "dev.quorate.app.status.Upward",
                             "class Upward { dev.quorate.app.jobs.Builder up; }"),
@@ -184,6 +209,10 @@ class ArchitectureRulesTest {
 
     private static final List<Planted> INNOCENT =
             List.of(
+                    planted(
+                            "",
+                            "dev.quorate.backup.kubernetes.StoredObject",
+                            "public record StoredObject(Object json, String kind) {}"),
                     planted("", "dev.quorate.restore.Target", "public class Target {}"),
                     planted(
                             "",

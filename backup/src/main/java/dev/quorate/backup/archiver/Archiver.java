@@ -325,15 +325,24 @@ public final class Archiver {
                 throw replaced;
             }
             chain.consumer().flush();
-            if (!(ended instanceof SpoolFull)) {
+            if (!(ended instanceof SpoolFull full)) {
                 return ended;
             }
-            progress.state(State.SPOOL_FULL);
-            while (!stopping()
-                    && !spool.awaitBelow(
-                            setup.settings().spoolBytesMax() / 2, setup.settings().retryDelay())) {
-                progress.throwFailure();
+            progress.spoolFull(full.cause());
+            awaitRoom(full);
+        }
+    }
+
+    private void awaitRoom(SpoolFull full) throws InterruptedException {
+        var interval = setup.settings().retryDelay();
+        while (!stopping()) {
+            if (spool.awaitBelow(setup.settings().spoolBytesMax() / 2, interval)) {
+                if (spool.canResume(full.discardedBytes())) {
+                    return;
+                }
+                stop.await(interval.toMillis(), TimeUnit.MILLISECONDS);
             }
+            progress.throwFailure();
         }
     }
 
@@ -561,6 +570,7 @@ public final class Archiver {
     private <T> Optional<T> retry(Attempt<T> attempt) throws InterruptedException {
         var backoff = new Backoff(setup.settings().retryDelay(), PAUSE_MAX);
         var overdue = setup.clock().instant().plus(LOCK_WAIT_MAX);
+        State activity = progress.status().state();
         while (!stopping()) {
             progress.throwFailure();
             try {
@@ -569,11 +579,17 @@ public final class Archiver {
                 if (refused.failure() == Failure.REFUSED && FATAL_ERRORS.contains(refused.code())) {
                     throw refused;
                 }
+                if (refused.code() == ErrorCode.SCRATCH_SPACE) {
+                    progress.spoolFull(Spool.cause(refused));
+                } else {
+                    progress.state(activity);
+                }
                 if (refused.code() != ErrorCode.CLUSTER_BUSY
                         || setup.clock().instant().isAfter(overdue)) {
                     progress.problem(String.valueOf(refused.getMessage()));
                 }
             } catch (IOException trouble) {
+                progress.state(activity);
                 progress.problem(String.valueOf(trouble.getMessage()));
             }
             stop.await(backoff.next().toMillis(), TimeUnit.MILLISECONDS);

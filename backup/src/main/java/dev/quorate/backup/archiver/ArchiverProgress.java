@@ -43,6 +43,7 @@ final class ArchiverProgress {
     private Optional<String> problem = Optional.empty();
     private Optional<String> stall = Optional.empty();
     private Optional<String> storeProblem = Optional.empty();
+    private String spoolFullCause = "";
 
     /// The start revision of a chain whose base snapshot is pending.
     private OptionalLong pendingBase = OptionalLong.empty();
@@ -92,7 +93,23 @@ final class ArchiverProgress {
                 forks,
                 uploads,
                 usersChanged,
-                storeProblem.or(() -> baseProblem).or(() -> problem).or(() -> stall));
+                firstProblem());
+    }
+
+    private Optional<String> firstProblem() {
+        if (state == State.SPOOL_FULL) {
+            return Optional.of(spoolFullCause + storeProblem.map("; "::concat).orElse(""));
+        }
+        return storeProblem.or(() -> baseProblem).or(() -> problem).or(() -> stall);
+    }
+
+    synchronized void spoolFull(String cause) {
+        state = State.SPOOL_FULL;
+        spoolFullCause = cause;
+    }
+
+    synchronized boolean uploadsFail() {
+        return storeProblem.isPresent();
     }
 
     synchronized void state(State next) {

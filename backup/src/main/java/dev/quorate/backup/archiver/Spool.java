@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.SegmentException;
@@ -8,6 +9,7 @@ import dev.quorate.backup.log.segment.SegmentFile;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -33,6 +35,11 @@ import java.util.concurrent.locks.ReentrantLock;
 final class Spool {
     private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
     private static final String PARTIAL = ".partial";
+
+    /// Room for the watch response that arrives before the next check. While uploads succeed, the
+    /// spool may take this much even from the reserve, so that a disk that another program has
+    /// filled does not stop archiving.
+    private static final long WORKING_BYTES = 8L << 20;
 
     private final StoredClusterState state;
     private final Path directory;
@@ -222,6 +229,38 @@ final class Spool {
             bytes -= segment.bytes();
         }
         changed.signalAll();
+    }
+
+    /// Returns why no more changes may be received. The spool stops early, because changes that it
+    /// has received must still be finalized.
+    ///
+    /// @param unfinishedBytes the size of the changes that are not in a segment yet
+    Optional<String> diskShortage(long unfinishedBytes, boolean uploadsFail) {
+        if (!uploadsFail && bytes() + unfinishedBytes <= WORKING_BYTES) {
+            return Optional.empty();
+        }
+        return DiskReserve.refusal(directory, unfinishedBytes + WORKING_BYTES).map(Spool::cause);
+    }
+
+    /// Includes the remedy, because status shows only this text.
+    static String cause(OperatorException refusal) {
+        return "%s (%s)".formatted(refusal.problem(), refusal.remedy());
+    }
+
+    /// Returns whether the disk has clearly more room than when the spool stopped.
+    ///
+    /// @param discardedBytes the size of the partial revision that must be received again
+    boolean canResume(long discardedBytes) {
+        if (size() == 0 && discardedBytes <= WORKING_BYTES) {
+            return true;
+        }
+        // The revision is on disk twice while it is finalized, and its end has not been seen yet.
+        return hasRoom(3 * discardedBytes + WORKING_BYTES);
+    }
+
+    /// Returns whether the spool can write this many bytes and still receive changes.
+    boolean hasRoom(long moreBytes) {
+        return DiskReserve.hasRoom(directory, moreBytes + WORKING_BYTES);
     }
 
     /// Waits until the spool holds at most `maxBytes` bytes.

@@ -161,13 +161,21 @@ final class WatchConsumer {
         }
         if (ended.isEmpty()) {
             flushIfDue();
-            // Pause only if the spool is not empty, or a revision larger than the limit would be
-            // fetched forever.
-            if (spool.bytes() > 0 && spool.bytes() + active.bytes() > settings.spoolBytesMax()) {
-                return Optional.of(new SpoolFull());
-            }
+            return spoolFull();
         }
         return ended;
+    }
+
+    private Optional<WatchOutcome> spoolFull() {
+        long discardedBytes = active.openRevision() == 0 ? 0 : active.bytes();
+        // Pause only if the spool is not empty, or a revision larger than the limit would be
+        // fetched forever.
+        if (spool.bytes() > 0 && spool.bytes() + active.bytes() > settings.spoolBytesMax()) {
+            var cause = "the spool has reached its limit of " + Text.size(settings.spoolBytesMax());
+            return Optional.of(new SpoolFull(cause, discardedBytes));
+        }
+        return spool.diskShortage(active.bytes(), progress.uploadsFail())
+                .map(cause -> new SpoolFull(cause, discardedBytes));
     }
 
     /// Adds up the time without progress over all watches of this chain.
@@ -321,7 +329,8 @@ final class WatchConsumer {
         spool.add(finished);
         unmerged.add(finished);
         if (unmerged.size() >= settings.mergeSegments()
-                || active.finishedBytes() >= MERGED_BYTES_MAX) {
+                || active.finishedBytes() >= MERGED_BYTES_MAX
+                || !hasRoomToMerge()) {
             merge();
         }
     }
@@ -332,8 +341,14 @@ final class WatchConsumer {
         merge();
     }
 
+    /// Merging only saves requests. Without it, the finalized changes leave the buffer at once.
+    private boolean hasRoomToMerge() {
+        return spool.hasRoom(active.finishedBytes());
+    }
+
     private void merge() throws IOException {
-        if (unmerged.size() >= Math.min(MERGE_PARTS_MIN, settings.mergeSegments())) {
+        if (unmerged.size() >= Math.min(MERGE_PARTS_MIN, settings.mergeSegments())
+                && hasRoomToMerge()) {
             var merged = active.merge(spool.of(active.position().lineage()), key);
             spool.addMerged(merged, List.copyOf(unmerged));
             gate.pass();

@@ -67,5 +67,7 @@ sealed interface WatchOutcome {
     record Reopen() implements WatchOutcome {}
 
     /// The spool reached its size limit because uploads are not keeping up.
-    record SpoolFull() implements WatchOutcome {}
+    ///
+    /// @param discardedBytes at least the size of the revision that was partly received
+    record SpoolFull(String cause, long discardedBytes) implements WatchOutcome {}
 }

@@ -9,6 +9,7 @@ import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
@@ -158,7 +159,8 @@ final class SnapshotDownload {
         Files.createFile(file, ownerOnly);
         try (var out =
                 new BufferedOutputStream(
-                        Files.newOutputStream(file, StandardOpenOption.WRITE), BUFFER_BYTES)) {
+                        DiskReserve.output(file, StandardOpenOption.TRUNCATE_EXISTING),
+                        BUFFER_BYTES)) {
             etcd.snapshot(endpoint, new ProgressOutput(out, listener), IDLE_DEADLINE);
             out.flush();
         }

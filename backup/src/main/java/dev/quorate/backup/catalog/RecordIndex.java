@@ -196,7 +196,7 @@ public final class RecordIndex {
         try {
             DurableFiles.directory(file.get().resolveSibling(""));
             DurableFiles.replaceWithoutSync(file.get(), encode(records));
-        } catch (IOException readOnlyOrFull) {
+        } catch (IOException | OperatorException readOnlyOrFull) {
             // The records are fetched again next time.
         }
     }

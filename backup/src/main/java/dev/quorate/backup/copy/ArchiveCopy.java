@@ -20,6 +20,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DiskReserve;
 
 import org.jspecify.annotations.Nullable;
 
@@ -195,7 +196,7 @@ final class ArchiveCopy {
         var file = context.scratch().newFile();
         try {
             try (var in = StoredInput.open(pass.source, object.key(), segment.objectBytes())) {
-                Files.copy(in, file);
+                DiskReserve.copy(in, file);
             }
             var _ = SegmentFile.open(file, place.lineage(), place.name(), pass.trusted);
             ContentDigest digest;

@@ -1,8 +1,7 @@
 package dev.quorate.backup.format;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
 
@@ -57,17 +56,9 @@ public record ScratchDirectory(Path directory) {
         }
     }
 
-    /// @throws OperatorException if less than `bytes` is free
-    public void requireSpace(long bytes) throws IOException {
-        long free = Files.getFileStore(directory).getUsableSpace();
-        if (free < bytes) {
-            throw ErrorCode.SCRATCH_SPACE
-                    .error(
-                            "not enough space in %s: %s free, %s required"
-                                    .formatted(directory, Text.size(free), Text.size(bytes)),
-                            "free up space in " + directory)
-                    .with("requiredBytes", bytes);
-        }
+    /// @throws OperatorException unless `bytes` fit outside the [DiskReserve]
+    public void requireSpace(long bytes) {
+        DiskReserve.require(directory, bytes);
     }
 
     private void deleteAbandoned() throws IOException {

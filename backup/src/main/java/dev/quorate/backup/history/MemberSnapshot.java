@@ -2,6 +2,7 @@ package dev.quorate.backup.history;
 
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
@@ -45,7 +46,7 @@ public final class MemberSnapshot implements Closeable {
         scratch.requireSpace(probe.status().orElseThrow().dbSize() * 6 / 5);
         var path = Files.createFile(scratch.newFile(), DurableFiles.OWNER_FILE);
         try {
-            try (var out = new BufferedOutputStream(Files.newOutputStream(path), BUFFER_BYTES)) {
+            try (var out = new BufferedOutputStream(DiskReserve.output(path), BUFFER_BYTES)) {
                 etcd.snapshot(member, out, IDLE_TIMEOUT);
             }
             return new MemberSnapshot(path);

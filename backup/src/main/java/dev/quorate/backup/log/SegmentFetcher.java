@@ -19,6 +19,7 @@ import dev.quorate.backup.log.segment.SegmentHeader;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DiskReserve;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -165,7 +166,7 @@ final class SegmentFetcher {
         Files.createFile(file, ownerOnly);
 
         try (var in = StoredInput.open(store, entry.key(), entry.segment().objectBytes());
-                var out = Files.newOutputStream(file, StandardOpenOption.WRITE)) {
+                var out = DiskReserve.output(file, StandardOpenOption.TRUNCATE_EXISTING)) {
             in.transferTo(out);
         }
         return SegmentFile.open(file, entry.lineage(), entry.name(), trusted);

@@ -1,8 +1,5 @@
 package dev.quorate.backup.repository;
 
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.WRITE;
-
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -45,24 +42,22 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
 import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /// Reads and writes the backups of one cluster in a store. The store is the only source of truth.
@@ -351,9 +346,7 @@ public final class BackupRepository {
 
     private static Optional<BackupCorruption> download(
             SnapshotDecoder reader, Path file, TransferListener listener) throws IOException {
-        var ownerOnly =
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-        try (var channel = FileChannel.open(file, Set.of(CREATE_NEW, WRITE), ownerOnly)) {
+        try (var channel = DurableFiles.create(file)) {
             var damage = reader.copy(Channels.newOutputStream(channel), listener);
             channel.force(true);
             return damage;

@@ -144,7 +144,12 @@ public record ArchiverHeartbeat(
     /// Returns whether a problem, usually with the store, keeps the archiver from starting its
     /// watch. Revisions that etcd compacts in the meantime cannot be archived.
     public boolean stuck() {
-        return NOT_WATCHING.contains(state) && !problem.isEmpty();
+        return spoolFull() || (NOT_WATCHING.contains(state) && !problem.isEmpty());
+    }
+
+    /// Returns whether the archiver receives no changes, because the spool has no room for them.
+    public boolean spoolFull() {
+        return state.equals(ArchiverStatus.State.SPOOL_FULL.text());
     }
 
     private static void write(StoredClusterState clusterState, ArchiverHeartbeat heartbeat)

@@ -13,6 +13,7 @@ import dev.quorate.daemon.HttpListener;
 import dev.quorate.daemon.LogFormat;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.ssh.SshConnection;
 
 import org.jspecify.annotations.Nullable;
@@ -97,6 +98,7 @@ public final class DaemonRunCommand extends BaseCommand {
     }
 
     private int run(ServerOptions.Loaded loaded) throws IOException, InterruptedException {
+        OomScore.raiseForDaemon();
         var identities = loaded.identities();
         var progress = DaemonLog.progress();
         if (signingKey != null) {

@@ -1,8 +1,10 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.option.DiskReserveOption;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
@@ -23,6 +25,8 @@ public final class OpsResumeCommand extends ChangeCommand {
 
     @Parameters(paramLabel = "ID", description = "Operation ID from `quorate ops list`.")
     private String id = "";
+
+    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

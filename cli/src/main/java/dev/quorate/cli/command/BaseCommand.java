@@ -9,6 +9,7 @@ import dev.quorate.app.status.BackupStatus;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,8 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     protected final synchronized AppContext app() {
         if (app == null) {
             app = environment().app();
+            // An empty state directory would not know the clusters.
+            DiskReserve.register(app.stateRoot(), "QUORATE_HOME (move its contents too)");
         }
         return app;
     }

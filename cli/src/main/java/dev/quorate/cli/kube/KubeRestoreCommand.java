@@ -5,6 +5,7 @@ import dev.quorate.app.restore.KubeRestoreService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -95,6 +96,7 @@ public final class KubeRestoreCommand extends BaseCommand {
     @Mixin private DecoderOptions storage;
     @Mixin private ConfirmOptions change;
     @Mixin private OutputOptions output;
+    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

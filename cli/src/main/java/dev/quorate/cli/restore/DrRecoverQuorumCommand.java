@@ -1,6 +1,7 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -47,6 +48,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
     private @Nullable Path file;
 
     @Mixin private InPlaceFlow flow;
+    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

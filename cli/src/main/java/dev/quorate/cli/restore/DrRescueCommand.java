@@ -4,6 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.rescue.RescueService.Rescued;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -72,6 +73,7 @@ public final class DrRescueCommand extends BaseCommand {
     private boolean dryRun;
 
     @Mixin private OutputOptions output;
+    @Mixin DiskReserveOption reserve;
 
     @Override
     protected boolean changesState() {

@@ -5,6 +5,7 @@ import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.KeyOptions;
@@ -86,6 +87,7 @@ public final class RestoreKeysCommand extends BaseCommand {
     @Mixin private ChangeOptions change;
     @Mixin private OverrideOptions override;
     @Mixin private OutputOptions output;
+    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

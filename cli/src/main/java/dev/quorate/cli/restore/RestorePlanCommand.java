@@ -7,6 +7,7 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -50,6 +51,7 @@ public final class RestorePlanCommand extends BaseCommand {
     @Mixin private TrustOption trust;
     @Mixin private HistoryOptions history;
     @Mixin private OutputOptions output;
+    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

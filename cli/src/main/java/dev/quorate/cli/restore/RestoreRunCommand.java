@@ -11,6 +11,7 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -51,6 +52,7 @@ public final class RestoreRunCommand extends BaseCommand {
     private boolean inPlace;
 
     @Mixin private InPlaceFlow flow;
+    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -1,6 +1,7 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.DiskReserveOption;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,6 +23,7 @@ import java.io.IOException;
         })
 public final class RestoreUndoCommand extends BaseCommand {
     @Mixin private InPlaceFlow flow;
+    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
@@ -272,7 +273,7 @@ public final class ManagedTarget implements DataTarget {
     @Override
     public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
         var host = spec.host(name).orElseThrow();
-        DataTarget.requireSpace(
+        DiskReserve.requireOnHost(
                 "%s on host %s".formatted(host.dataDir(), name),
                 context.hosts().inspect(host).freeBytes(),
                 bytes,

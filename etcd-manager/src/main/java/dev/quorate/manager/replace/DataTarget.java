@@ -1,8 +1,6 @@
 package dev.quorate.manager.replace;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -42,7 +40,7 @@ public interface DataTarget extends AutoCloseable {
     /// @throws OperatorException if the replacement would be unsafe
     Layout plan(String incarnation, EtcdVersion version) throws IOException, InterruptedException;
 
-    /// Refuses if a member's disk has less than `bytes` free. Changes nothing.
+    /// Refuses if a member's disk has no room for `bytes` and its reserve. Changes nothing.
     void requireSpace(String host, long bytes) throws IOException, InterruptedException;
 
     /// Describes the steps that remain of a replacement that has begun.
@@ -75,16 +73,4 @@ public interface DataTarget extends AutoCloseable {
     /// Removes anything that the target has started in order to reach the data.
     @Override
     default void close() {}
-
-    /// Refuses to stage data on a disk that would fill up under the old member.
-    ///
-    /// @param free negative if it is unknown
-    static void requireSpace(String place, long free, long needed, String remedy) {
-        if (free >= 0 && free < needed) {
-            throw ErrorCode.SCRATCH_SPACE.error(
-                    "not enough space in %s: %s free, %s required"
-                            .formatted(place, Text.size(free), Text.size(needed)),
-                    remedy);
-        }
-    }
 }

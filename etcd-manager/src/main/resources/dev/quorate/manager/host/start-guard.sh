@@ -10,6 +10,7 @@
 # durably marked as used before etcd runs.
 #
 # SWITCH_USER may have the words that run the binary as another user.
+# OOM_SCORE_ADJ may have the member's OOM score, which would otherwise be that of the caller.
 #
 # No value is evaluated as shell code or as a pattern. Nothing is deleted. The exit codes are defined
 # in GuardRefusal.java; etcd itself exits with 0, 1, 2 or on a signal.
@@ -124,5 +125,6 @@ case $state in
 esac
 
 printf 'quorate start guard: starting %s\n' "$member" >&2
-unset LC_ALL PWD OLDPWD
+[ -z "${OOM_SCORE_ADJ-}" ] || printf '%s\n' "$OOM_SCORE_ADJ" 2>/dev/null >/proc/self/oom_score_adj
+unset LC_ALL PWD OLDPWD OOM_SCORE_ADJ
 exec ${SWITCH_USER-} "$binary" "$@"

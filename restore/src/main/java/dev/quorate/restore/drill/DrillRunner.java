@@ -1,5 +1,6 @@
 package dev.quorate.restore.drill;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
@@ -104,6 +105,7 @@ public final class DrillRunner {
                 drill.run();
             } catch (OperatorException failed) {
                 if (failed.failure() == Failure.INTERRUPTED
+                        || failed.code() == ErrorCode.SCRATCH_SPACE
                         || (!drill.rebuilt && failed.failure() != Failure.MISMATCH)) {
                     throw failed;
                 }

@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.EtcdProcesses;
+import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -82,6 +83,7 @@ final class DrillWorkspace implements AutoCloseable {
         if (account.isPresent()) {
             account.get().assignTo(directory);
         }
+        OomScore.raiseForMembersOf(directory);
         return ManagerState.open(directory);
     }
 

@@ -1,11 +1,14 @@
 package dev.quorate.restore.install;
 
+import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.local.EtcdProcesses;
+import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -21,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /// Creates a member's data directory with the restore tool of the etcd version that will run it, so
@@ -32,6 +34,12 @@ import java.util.stream.Collectors;
 /// @param unprivileged whether to run the tool with a [ScratchAccount], if possible
 public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unprivileged)
         implements RestoredData {
+    /// etcd preallocates 64 MB for each WAL segment and keeps the next one ready
+    /// (`server/storage/wal/wal.go`, SegmentSizeBytes; `file_pipeline.go`).
+    public static final long WAL_BYTES = 2 * 64_000_000L;
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
     /// Far more than the largest database needs (measured: 44s for 4 GB).
     private static final long TOOL_MINUTES_MAX = 60;
 
@@ -48,6 +56,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
             throws IOException, InterruptedException {
         Files.createDirectories(near);
         delete(member, near);
+        DiskReserve.require(near, snapshot.toFile().length() + WAL_BYTES);
         var directory = directory(member, near);
         var output = output(member, near);
         var account =
@@ -64,9 +73,8 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
         }
         var tool = start(command, output);
         try {
-            if (!tool.waitFor(TOOL_MINUTES_MAX, TimeUnit.MINUTES)) {
-                throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
-            }
+            OomScore.raiseForScratch(tool);
+            await(tool, member, near);
             if (tool.exitValue() != 0) {
                 throw failed(member, lastLine(output));
             }
@@ -77,6 +85,23 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
         } finally {
             tool.destroyForcibly();
             Files.deleteIfExists(output);
+        }
+    }
+
+    /// Other programs may use up the space that was free when the tool started.
+    private void await(Process tool, String member, Path near)
+            throws IOException, InterruptedException {
+        var deadline = Deadline.after(Duration.ofMinutes(TOOL_MINUTES_MAX));
+        while (!tool.waitFor(POLL_INTERVAL)) {
+            var refusal = DiskReserve.refusal(near, 0);
+            if (refusal.isPresent()) {
+                tool.destroyForcibly().waitFor(END_DEADLINE);
+                delete(member, near);
+                throw refusal.get();
+            }
+            if (deadline.expired()) {
+                throw failed(member, "timed out after %d minutes".formatted(TOOL_MINUTES_MAX));
+            }
         }
     }
 

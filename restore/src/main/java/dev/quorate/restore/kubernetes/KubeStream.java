@@ -1,6 +1,7 @@
 package dev.quorate.restore.kubernetes;
 
 import dev.quorate.Deadline;
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
 
 import org.jspecify.annotations.Nullable;
@@ -58,7 +59,7 @@ public final class KubeStream implements WebSocket.Listener, AutoCloseable {
             receiver.accept(channel, bytes);
             channel = last ? -1 : channel;
             socket.request(1);
-        } catch (IOException failed) {
+        } catch (IOException | OperatorException failed) {
             ended.completeExceptionally(failed);
         }
         return null;
@@ -108,7 +109,9 @@ public final class KubeStream implements WebSocket.Listener, AutoCloseable {
         } catch (TimeoutException _) {
             return false;
         } catch (ExecutionException failed) {
-            throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed);
+            throw failed.getCause() instanceof IOException cause
+                    ? cause
+                    : new IOException(failed.getCause());
         }
     }
 

@@ -10,6 +10,7 @@ import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
 import dev.quorate.manager.etcd.Endpoint;
@@ -220,7 +221,7 @@ public final class NodeTarget implements DataTarget {
     public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
         var shell = nodes.node(name).shell();
         var data = shell.layout().data();
-        DataTarget.requireSpace(
+        DiskReserve.requireOnHost(
                 "%s on node %s".formatted(data, name),
                 shell.freeBytes(),
                 bytes,

@@ -2,7 +2,6 @@ package dev.quorate.restore.rebuild;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
@@ -11,6 +10,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.snapshot.mvcc.Event;
 import dev.quorate.backup.snapshot.mvcc.EventSource;
+import dev.quorate.io.DiskReserve;
 
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
@@ -20,13 +20,10 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.channels.FileChannel.MapMode;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.OptionalLong;
-import java.util.Set;
 
 /// A local copy of archived changes, so that the rebuild can read them repeatedly after one
 /// download. The file is memory-mapped, so heap use stays constant.
@@ -61,9 +58,7 @@ public final class EventSpool implements EventSource, AutoCloseable {
     /// @throws OperatorException [Failure#MISMATCH] if the archive ends before the revision
     public static EventSpool fill(Path file, LogCursor cursor, LineageId lineage, long upTo)
             throws IOException {
-        var ownerOnly =
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-        try (var channel = FileChannel.open(file, Set.of(CREATE_NEW, READ, WRITE), ownerOnly)) {
+        try (var channel = DiskReserve.open(file, CREATE_NEW, READ)) {
             var out =
                     new DataOutputStream(
                             new BufferedOutputStream(

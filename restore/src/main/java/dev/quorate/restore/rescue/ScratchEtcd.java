@@ -6,8 +6,10 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -98,9 +100,11 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
         var database = data.resolve("member/snap/db");
         var process = builder.start();
         try {
+            OomScore.raiseForScratch(process);
             var changed = Files.getLastModifiedTime(database);
             var idle = Deadline.after(idleMax);
             while (!marked(database)) {
+                DiskReserve.require(directory, 0);
                 if (Deadline.after(POLL_INTERVAL).await(() -> !process.isAlive())) {
                     throw failed("it exited with code " + process.exitValue(), log);
                 }

@@ -8,6 +8,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
 import dev.quorate.manager.host.ssh.ExternalNode.Directory;
@@ -233,7 +234,7 @@ public final class StatefulSetTarget implements DataTarget {
     public void requireSpace(String host, long bytes) throws IOException, InterruptedException {
         var pod = set.pod(host);
         var claim = pod.mount(pod.dataDir()).claim();
-        DataTarget.requireSpace(
+        DiskReserve.requireOnHost(
                 "claim " + claim,
                 Long.parseLong(jobs.call(pod, "free_bytes")),
                 bytes,

@@ -7,6 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.Waiting;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.host.ssh.Download;
 import dev.quorate.manager.host.ssh.Upload;
 
@@ -79,7 +80,7 @@ final class VolumeJobs {
             throws IOException, InterruptedException {
         var files = Upload.of(member, "member");
         var archive = member.resolveSibling("member.tar.gz");
-        files.writeTo(Files.newOutputStream(archive));
+        files.writeTo(DiskReserve.output(archive));
         try (var in = Files.newInputStream(archive)) {
             run(
                     pod,
@@ -100,7 +101,7 @@ final class VolumeJobs {
         var archive = target.resolveSibling("member.tar.gz");
         try {
             for (var part : List.of("snap", "wal")) {
-                try (var out = Files.newOutputStream(archive)) {
+                try (var out = DiskReserve.output(archive)) {
                     run(
                             pod,
                             List.of("copy", part, quarantine.orElse(".")),
@@ -145,6 +146,10 @@ final class VolumeJobs {
             stream.send(in);
             stream.awaitEnd(CALL_MAX);
         } catch (IOException failed) {
+            // This machine has no room for the output, which is no fault of the volume.
+            if (failed.getCause() instanceof OperatorException refusal) {
+                throw refusal;
+            }
             problem = String.valueOf(failed.getMessage());
         }
         var result = status.toString(UTF_8);

@@ -15,11 +15,9 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.HexFormat;
 import java.util.Objects;
 
@@ -107,8 +105,7 @@ final class RebuildWriter {
 
     /// Also syncs the file.
     private static Path append(Path file, byte[] trailer) throws IOException {
-        try (var channel =
-                FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.APPEND)) {
+        try (var channel = DurableFiles.append(file)) {
             for (var bytes = ByteBuffer.wrap(trailer); bytes.hasRemaining(); ) {
                 channel.write(bytes);
             }

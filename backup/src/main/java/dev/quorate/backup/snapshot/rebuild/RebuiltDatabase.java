@@ -15,14 +15,13 @@ import dev.quorate.backup.snapshot.mvcc.Compaction;
 import dev.quorate.backup.snapshot.mvcc.Entry;
 import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.HashKvSum;
+import dev.quorate.io.DiskReserve;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -61,7 +60,7 @@ final class RebuiltDatabase {
         var plan = source.plan();
         int pageBytes = plan.pageBytes() == 0 ? (int) base.meta().pageBytes() : plan.pageBytes();
         var buckets = base.requiredBuckets(reached);
-        try (var channel = FileChannel.open(file, StandardOpenOption.WRITE);
+        try (var channel = DiskReserve.open(file);
                 var database = new DatabaseWriter(channel, pageBytes);
                 var live = new LiveLeases(source.seed())) {
             var key = buckets.find(BucketName.KEY).orElseThrow();

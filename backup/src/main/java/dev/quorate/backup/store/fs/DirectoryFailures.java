@@ -64,6 +64,15 @@ final class DirectoryFailures {
         return reason(e).contains("Not a directory");
     }
 
+    /// Reports a refusal of the [DiskReserve] as a failure of the store.
+    static OperatorException reserveReached(OperatorException refusal) {
+        var full = failure(ErrorCode.STORE_FULL, refusal.problem(), refusal.remedy(), refusal);
+        for (var detail : refusal.details().entrySet()) {
+            full = full.with(detail.getKey(), detail.getValue());
+        }
+        return full;
+    }
+
     static OperatorException missing(Path root) {
         return failure(
                 ErrorCode.STORE_MISSING,

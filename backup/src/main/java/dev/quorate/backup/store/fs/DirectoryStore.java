@@ -14,6 +14,7 @@ import dev.quorate.backup.store.StoreCapabilities;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.io.ContentDigest;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 
 import org.slf4j.Logger;
@@ -56,6 +57,7 @@ public final class DirectoryStore implements BackupStore {
         this.root = root;
         this.files = new DirectoryFiles(root);
         this.partials = new PartialFiles(root, settings.abandonedAfter());
+        DiskReserve.register(root, "spec.backup.store or --store");
     }
 
     @Override
@@ -63,9 +65,14 @@ public final class DirectoryStore implements BackupStore {
             throws IOException, InterruptedException {
         files.locate(key);
         try (var partial = nextPartial()) {
-            var digest = partial.write(source);
+            var digest = partial.write(source, isRecord(key));
             return publish(partial, key, digest, condition);
         }
+    }
+
+    /// Records may use the reserve, because pruning writes one before it frees any space.
+    private static boolean isRecord(ObjectKey key) {
+        return key.text().endsWith(".json");
     }
 
     private PartialFile nextPartial() throws IOException {

@@ -2,6 +2,7 @@ package dev.quorate.backup.store.fs;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import dev.quorate.OperatorException;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DigestingOutput;
@@ -19,6 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Set;
 
 /// The temporary file of an object that is being written. It is not listed until it gets its final
 /// name.
@@ -34,8 +37,11 @@ final class PartialFile implements AutoCloseable {
     }
 
     /// Writes and syncs the content.
-    ContentDigest write(ObjectSource source) throws IOException, InterruptedException {
-        try (var channel = create()) {
+    ///
+    /// @param useReserve whether the file may use the [DiskReserve]
+    ContentDigest write(ObjectSource source, boolean useReserve)
+            throws IOException, InterruptedException {
+        try (var channel = create(useReserve)) {
             var out =
                     new DigestingOutput(
                             (bytes, offset, length) -> append(channel, bytes, offset, length));
@@ -45,8 +51,14 @@ final class PartialFile implements AutoCloseable {
         }
     }
 
-    private FileChannel create() throws IOException {
+    private FileChannel create(boolean useReserve) throws IOException {
         try {
+            if (useReserve) {
+                return FileChannel.open(
+                        path,
+                        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                        DurableFiles.OWNER_FILE);
+            }
             return DurableFiles.create(path);
         } catch (IOException e) {
             throw DirectoryFailures.of(e, root);
@@ -59,6 +71,8 @@ final class PartialFile implements AutoCloseable {
             for (var buffer = ByteBuffer.wrap(bytes, offset, length); buffer.hasRemaining(); ) {
                 channel.write(buffer);
             }
+        } catch (OperatorException refusal) {
+            throw DirectoryFailures.reserveReached(refusal);
         } catch (IOException e) {
             throw DirectoryFailures.of(e, root);
         }

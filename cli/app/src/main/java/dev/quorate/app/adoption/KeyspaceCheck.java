@@ -8,6 +8,7 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
@@ -77,7 +78,7 @@ final class KeyspaceCheck {
     private static long download(GrpcEtcd etcd, Endpoint endpoint, Path file)
             throws EtcdException, IOException, InterruptedException {
         DurableFiles.replaceWithoutSync(file, new byte[0]);
-        try (var out = Files.newOutputStream(file)) {
+        try (var out = DiskReserve.output(file)) {
             etcd.snapshot(endpoint, out, DEADLINE);
         }
         try (var snapshot = SnapshotFile.open(file)) {

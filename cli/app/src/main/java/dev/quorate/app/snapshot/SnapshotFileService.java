@@ -31,6 +31,7 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.rescue.read.DataDirectory;
@@ -144,7 +145,9 @@ public record SnapshotFileService(AppContext app) {
                 !configured.isEmpty()
                         ? Path.of(configured)
                         : Files.isWritable(disk) ? disk : Path.of("/tmp");
-        return new TemporaryDirectory(parent.resolve("quorate-" + UUID.randomUUID()));
+        var directory = parent.resolve("quorate-" + UUID.randomUUID());
+        DiskReserve.register(directory, "TMPDIR");
+        return new TemporaryDirectory(directory);
     }
 
     /// Adds a file to a cluster's repository and holds it. The cluster is not contacted.

@@ -272,6 +272,14 @@ public record BackupStatus(
         var jobRemedy = conditions.stream().flatMap(job -> job.remedy().stream()).findFirst();
         var archiveStatus = "quorate backup archive status -c " + spec.name();
         var drStatus = "quorate dr status -c " + spec.name();
+        if (archiveProblem().isPresent()
+                && archiver.filter(ArchiverHeartbeat::spoolFull).isPresent()) {
+            conditions.add(
+                    Condition.of(
+                                    Type.SPOOL_FULL,
+                                    "archiving has stopped: " + archiveProblem().orElseThrow())
+                            .withRemedy(archiveStatus));
+        }
         if (rpoMissed()) {
             var objective = spec.objectives().rpo().orElseThrow();
             var remedy =

@@ -172,7 +172,8 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                         recovery.archivedRevision()
                                 .map(revision -> "up to revision " + revision)
                                 .orElse(""))
-                .markedFor(status, Type.ARCHIVE_FAILING);
+                .markedFor(status, Type.ARCHIVE_FAILING)
+                .markedFor(status, Type.SPOOL_FULL);
     }
 
     private static Fact snapshot(BackupStatus recovery) {

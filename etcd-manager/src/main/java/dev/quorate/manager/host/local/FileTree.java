@@ -2,6 +2,7 @@ package dev.quorate.manager.host.local;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
@@ -26,6 +27,7 @@ final class FileTree {
 
     /// Copies a directory to a new location and syncs the copy, contents before names.
     static void copyDurably(Path from, Path to) throws IOException {
+        DiskReserve.require(to, bytes(from));
         walk(
                 from,
                 (file, attributes) -> {
@@ -33,7 +35,7 @@ final class FileTree {
                     if (attributes.isDirectory()) {
                         Files.createDirectory(target, DurableFiles.OWNER_DIRECTORY);
                     } else {
-                        Files.copy(file, target, NOFOLLOW_LINKS);
+                        DiskReserve.copy(file, target, NOFOLLOW_LINKS);
                     }
                 });
         walk(

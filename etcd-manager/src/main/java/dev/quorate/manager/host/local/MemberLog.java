@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
@@ -56,7 +57,7 @@ final class MemberLog {
         if (size() <= ROTATE_ABOVE_BYTES) {
             return;
         }
-        if (DiskSpace.free(file) < 2 * ROTATE_ABOVE_BYTES) {
+        if (!DiskReserve.hasRoom(file, ROTATE_ABOVE_BYTES)) {
             Files.deleteIfExists(previous);
             try (var log = FileChannel.open(file, WRITE)) {
                 log.truncate(0);

@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.ExternalCommand;
@@ -137,7 +138,7 @@ public record ScratchAccount(int id) {
         if ((mode(binary.toRealPath()) & 0005) != 0005) {
             var copy = view.resolve(Path.of("/").relativize(binary));
             Files.delete(copy);
-            Files.copy(binary, copy);
+            DiskReserve.copy(binary, copy);
         }
         for (var input : inputs) {
             share(input.toRealPath());

@@ -105,12 +105,14 @@ final class StartGuard {
     private Process spawn(MemberPaths paths, LaunchSpec launch) throws IOException {
         // setsid detaches the process from the terminal and from signals sent to the manager.
         // Values are passed as arguments and never become shell text.
-        var account = ScratchAccount.assignedTo(directory.resolveSibling(""));
+        var stateRoot = directory.resolveSibling("");
+        var account = ScratchAccount.assignedTo(stateRoot);
         var builder = new ProcessBuilder(command(paths, launch, account));
         builder.environment().clear();
         account.ifPresent(user ->
                 builder.environment().put("SWITCH_USER", String.join(" ", user.switchUser())));
         builder.environment().putAll(environment(System.getenv()));
+        builder.environment().put("OOM_SCORE_ADJ", Integer.toString(OomScore.ofMember(stateRoot)));
         return builder.directory(new File("/"))
                 .redirectInput(Redirect.from(new File("/dev/null")))
                 .redirectOutput(Redirect.appendTo(paths.log().toFile()))

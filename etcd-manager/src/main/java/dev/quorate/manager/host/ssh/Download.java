@@ -1,5 +1,6 @@
 package dev.quorate.manager.host.ssh;
 
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
@@ -34,7 +35,7 @@ public final class Download {
                     var file = entry.resolveIn(target);
                     Files.createDirectories(
                             Objects.requireNonNull(file.getParent()), DurableFiles.OWNER_DIRECTORY);
-                    Files.copy(tar, file);
+                    DiskReserve.copy(tar, file);
                 }
             }
         }

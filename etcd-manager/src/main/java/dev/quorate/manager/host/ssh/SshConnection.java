@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.Deadline;
 import dev.quorate.Waiting;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.ExternalCommand;
@@ -202,6 +203,7 @@ public final class SshConnection {
                 ended = process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
                 drain(process.getInputStream(), out);
                 drain(process.getErrorStream(), err);
+                outputFile.ifPresent(file -> DiskReserve.require(file.resolveSibling(""), 0));
             } while (!ended && !end.expired());
             var log = err.toString(UTF_8);
             var output =

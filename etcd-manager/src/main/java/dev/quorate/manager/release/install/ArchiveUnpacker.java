@@ -3,6 +3,7 @@ package dev.quorate.manager.release.install;
 import com.google.common.io.ByteStreams;
 
 import dev.quorate.Text;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.release.EtcdBinary;
 
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -94,7 +95,7 @@ final class ArchiveUnpacker {
                     "%s in the archive is larger than %s"
                             .formatted(file.getFileName(), Text.size(BINARY_BYTES_MAX)));
         }
-        Files.copy(content, file);
+        DiskReserve.copy(content, file);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 

@@ -4,6 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.certs.Tls;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.ReleaseProgress;
 
@@ -48,7 +49,7 @@ final class Download {
     Sha256 to(Path file, long bytesMax) throws IOException, InterruptedException {
         try (var body = open();
                 var digesting = new DigestInputStream(body.stream, Sha256.newDigest());
-                var out = Files.newOutputStream(file)) {
+                var out = DiskReserve.output(file)) {
             copy(digesting, body.length, out, bytesMax);
             return Sha256.of(digesting.getMessageDigest());
         }

@@ -1,5 +1,6 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.release.Machine;
@@ -24,6 +25,9 @@ import java.util.regex.Pattern;
 /// module that requires all three. Go's checksum database verifies the sources, and it is enabled
 /// regardless of the user's settings.
 final class GoModules implements BinarySource {
+    /// An estimate for the modules, the object files and the binaries.
+    private static final long BUILD_BYTES = 1L << 30;
+
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration TIDY_LIMIT = Duration.ofMinutes(10);
     private static final Duration BUILD_LIMIT = Duration.ofMinutes(20);
@@ -74,6 +78,7 @@ final class GoModules implements BinarySource {
         var build = new Build(go, module, workspace.release(), environment(workspace.scratch()));
         progress.phase("Searching the Go module proxy for etcd " + version);
         build.checkAvailable(version);
+        DiskReserve.require(workspace.scratch(), BUILD_BYTES);
         progress.phase("Downloading etcd's Go modules");
         Files.writeString(module.resolve("go.mod"), goMod(version));
         Files.writeString(module.resolve("tools.go"), TOOLS);

@@ -1,6 +1,7 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -53,7 +54,7 @@ final class ImportedRelease implements BinarySource {
         // Copy first, so that the file cannot change between the check and unpacking.
         progress.phase("Reading " + from);
         var archive = workspace.scratch().resolve("archive.tar.gz");
-        Files.copy(from, archive);
+        DiskReserve.copy(from, archive);
         var found = check(archive, from);
         progress.phase("Unpacking " + from);
         ArchiveUnpacker.unpack(archive, workspace.release());
@@ -68,7 +69,7 @@ final class ImportedRelease implements BinarySource {
             var source = directory.resolve(binary.fileName());
             var target = release.resolve(binary.fileName());
             if (Files.isRegularFile(source)) {
-                Files.copy(source, target);
+                DiskReserve.copy(source, target);
                 Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rwxr-xr-x"));
             }
         }

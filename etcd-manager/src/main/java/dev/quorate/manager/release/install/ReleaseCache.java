@@ -2,6 +2,7 @@ package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
 import dev.quorate.io.Sha256;
@@ -48,6 +49,7 @@ final class ReleaseCache {
         this.platform = platform;
         this.probe = new VersionProbe(machine, platform);
         this.clock = clock;
+        DiskReserve.register(root, "QUORATE_CACHE");
     }
 
     /// Returns the current user's cache directory.

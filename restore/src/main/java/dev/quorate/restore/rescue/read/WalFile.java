@@ -1,6 +1,7 @@
 package dev.quorate.restore.rescue.read;
 
 import dev.quorate.backup.snapshot.bolt.FileBytes;
+import dev.quorate.io.DiskReserve;
 
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +12,7 @@ import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import java.util.zip.CRC32C;
 
@@ -138,7 +137,7 @@ public final class WalFile {
     /// term 1 and the next indexes.
     public static void append(Path file, Iterator<Bytes> requests) throws IOException {
         try (var arena = Arena.ofConfined();
-                var channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+                var channel = DiskReserve.open(file)) {
             var existing = new WalFile(Database.map(file, arena));
             long index = 0;
             int checksum = 0;

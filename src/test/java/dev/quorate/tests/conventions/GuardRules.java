@@ -1,0 +1,133 @@
+package dev.quorate.tests.conventions;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.lang.ArchCondition;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.ConditionEvents;
+import com.tngtech.archunit.lang.SimpleConditionEvent;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/// The rules that keep code from bypassing `DiskReserve` and `ObjectGuard`.
+final class GuardRules {
+    private static final Pattern RAW_WRITE =
+            Pattern.compile(
+                    String.join(
+                            "|",
+                            "java.nio.file.Files.(newOutputStream|newBufferedWriter|write|writeString)\\(.*",
+                            "java.nio.file.Files.copy\\(.*CopyOption.*",
+                            "java.nio.file.StandardOpenOption.(WRITE|APPEND)",
+                            "java.io.(File(OutputStream|Writer)|RandomAccessFile|Print(Stream|Writer)).<init>\\(java.(io.File|lang.String)\\b.*",
+                            ".*\\.(writeValue|ofFile|ofFileDownload|toFile)\\(java.(io.File|nio.file.Path)\\b.*"));
+
+    private static final Set<String> RAW_WRITERS =
+            Set.of(
+                    // The guard, and the records that may use the reserve.
+                    "DiskReserve",
+                    "DurableFiles",
+                    "PartialFile",
+                    // These ask for room first, because they must finish what they have begun.
+                    "ActiveSegment",
+                    "SegmentWriter",
+                    "MemberLog",
+                    // Locks, keys, and other files of a small, fixed size.
+                    "DrillWorkspace",
+                    "FileLock",
+                    "FileOperation",
+                    "FsyncLatency",
+                    "GoModules",
+                    "HostKey",
+                    "MinuteFile",
+                    "OomScore",
+                    "RunbookService",
+                    "ScratchAccount");
+
+    private static final Set<String> UNWATCHED_PROGRAMS =
+            Set.of(
+                    // The reserve is for members. A drill checks the space for its own before it
+                    // starts them.
+                    "StartGuard",
+                    // The launcher checks the space.
+                    "StartupTraining",
+                    "TrainingCluster",
+                    // The operator's programs, and programs that write no data.
+                    "DirectoryLock",
+                    "EtcdctlCommand",
+                    "ExternalCommand",
+                    "Kubeconfig",
+                    "StateService");
+
+    private GuardRules() {}
+
+    static ArchRule writersLeaveTheReserve() {
+        return noClasses()
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "writes a file or starts a program without DiskReserve",
+                                GuardRules::bypassesReserve));
+    }
+
+    private static boolean bypassesReserve(JavaAccess<?> access) {
+        var origin = access.getOriginOwner();
+        var name = origin.getName().replaceAll(".*\\.|\\$.*", "");
+        var target = access.getTarget().getFullName();
+        if (target.matches("java.lang.(ProcessBuilder.start|Runtime.exec).*")) {
+            return !UNWATCHED_PROGRAMS.contains(name)
+                    && origin.getMethodCallsFromSelf().stream()
+                            .noneMatch(call ->
+                                    call.getTargetOwner().getSimpleName().equals("DiskReserve"));
+        }
+        return RAW_WRITE.matcher(target).matches() && !RAW_WRITERS.contains(name);
+    }
+
+    /// Requires every chain of calls that reaches an object's content to pass through a lambda in a
+    /// method that calls the guard.
+    static ArchRule objectsAreReadInsideTheGuard() {
+        return classes()
+                .that()
+                .haveFullyQualifiedName("dev.quorate.backup.kubernetes.StoredObject")
+                .should(
+                        new ArchCondition<>("be read only inside ObjectGuard") {
+                            @Override
+                            public void check(JavaClass object, ConditionEvents events) {
+                                var seen = new HashSet<JavaCodeUnit>();
+                                for (var accessor : List.of("json", "kind")) {
+                                    checkCallers(object.getMethod(accessor), seen, events);
+                                }
+                            }
+                        });
+    }
+
+    private static void checkCallers(
+            JavaCodeUnit reader, Set<JavaCodeUnit> seen, ConditionEvents events) {
+        for (JavaAccess<?> access : reader.getAccessesToSelf()) {
+            var caller = access.getOrigin();
+            if (isGuarded(access) || !seen.add(caller)) {
+                continue;
+            }
+            if (caller.getAccessesToSelf().isEmpty()) {
+                events.add(SimpleConditionEvent.violated(caller, access.getDescription()));
+            }
+            checkCallers(caller, seen, events);
+        }
+    }
+
+    private static boolean isGuarded(JavaAccess<?> access) {
+        return access.isDeclaredInLambda()
+                && access.getOrigin().getMethodCallsFromSelf().stream()
+                        .anyMatch(call ->
+                                call.getTarget()
+                                        .getFullName()
+                                        .matches(".*\\.(ObjectGuard.call|ObjectStep.guard)\\(.*"));
+    }
+}
