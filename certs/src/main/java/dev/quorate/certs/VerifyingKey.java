@@ -111,8 +111,8 @@ public final class VerifyingKey {
         return key.hashCode();
     }
 
-    @Override
-    public String toString() {
-        return fingerprint();
+    /// Leaves out the fingerprint, so that no message shows that of an unverified key by accident.
+@Override
+public String toString() { return "VerifyingKey";
     }
 }

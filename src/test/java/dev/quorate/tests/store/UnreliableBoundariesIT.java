@@ -150,7 +150,8 @@ class UnreliableBoundariesIT {
                         "cold storage",
                         "--prefix 'etcd/cold/'",
                         "restore-object --bucket backups");
-        long revision = put();
+        NEW_MACHINE.start(("cluster adopt cold --yes " + String.join(" ", etcd.adoptFlags()) + elsewhere).split(" ")).await().expectRefusal(11, "cold storage");
+long revision = put();
 
         run(OWNER, "backup now").expect(0);
 

@@ -1,5 +1,6 @@
 package dev.quorate.backup.catalog;
 
+import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -56,7 +57,13 @@ public record Catalog(
                 .collect(Collectors.toSet());
     }
 
-    /// Returns the catalog as if every manifest still had its data object.
+    /// Returns whether the store did not return a record whose name says that a backup is corrupt.
+public boolean hasUnreadCorruption(Backup backup) {
+var prefix = new RepositoryLayout(cluster).verifications(backup.lineage(), backup.id()) + VerificationLevel.CORRUPT.text();
+return unread.keys().stream().anyMatch(key -> key.text().startsWith(prefix));
+}
+
+/// Returns the catalog as if every manifest still had its data object.
     public Catalog assumingComplete() {
         return new Catalog(
                 cluster,

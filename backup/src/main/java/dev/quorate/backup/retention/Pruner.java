@@ -125,7 +125,7 @@ public final class Pruner {
         var own =
                 catalog.backups().stream()
                         .filter(backup -> backup.signatureStatus().isSignedBy(key.verifyingKey()))
-                        .collect(Collectors.toMap(Pruner::candidate, Function.identity()));
+                        .collect(Collectors.toMap(backup -> candidate(backup, catalog), Function.identity()));
         var backupPlan = policy.plan(own.keySet(), now).upTo(cutoff);
         var start = policy.windowStart(own.keySet(), now);
         var logPlan =
@@ -188,14 +188,13 @@ public final class Pruner {
                 "quorate backup window -c %s  # lists the branches".formatted(backups.cluster()));
     }
 
-    private static RetentionCandidate candidate(Backup backup) {
+    private static RetentionCandidate candidate(Backup backup, Catalog catalog) {
         if (backup.lineage().imported()) {
             return new RetentionCandidate(
                     backup.id(), backup.lineage(), VerificationState.IMPORTED, backup.held());
         }
         var state =
-                !backup.level().verified()
-                        ? VerificationState.UNVERIFIED
+                !backup.level().verified() || catalog.hasUnreadCorruption(backup) ? VerificationState.UNVERIFIED
                         : backup.manifest().suspect()
                                 ? VerificationState.SUSPECT
                                 : VerificationState.VERIFIED;
@@ -359,8 +358,7 @@ public final class Pruner {
             throws IOException {
         try {
             return log.inspect(entry, directory).map(damage -> entry.key() + " " + damage);
-        } catch (UnreadableException failure) {
-            return Optional.of(failure.problem());
+        } catch (OperatorException failure) { return whyUnchecked(failure);
         }
     }
 
@@ -370,12 +368,17 @@ public final class Pruner {
             return backups.inspect(
                             base, VerificationLevel.CHECKSUM, directory, TransferListener.none())
                     .map(BackupCorruption::text);
-        } catch (UnreadableException failure) {
-            return Optional.of(failure.problem());
+        } catch (OperatorException failure) { return whyUnchecked(failure);
         }
     }
 
-    /// Compares every snapshot, because a match says nothing about the earlier ones: a wrong value
+    /// Only the thinning waits for a thaw or for scratch space. The rest of the prune may free that space.
+private static Optional<String> whyUnchecked(OperatorException failure) {
+if (failure instanceof UnreadableException || failure.code() == ErrorCode.SCRATCH_SPACE) { return Optional.of(failure.problem()); }
+throw failure;
+}
+
+/// Compares every snapshot, because a match says nothing about the earlier ones: a wrong value
     /// leaves the hash once it is overwritten and compacted.
     ///
     /// @return the first snapshot that does not match, and all later ones. A restore of their

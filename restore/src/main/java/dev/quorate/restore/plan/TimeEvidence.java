@@ -29,7 +29,7 @@ import java.util.function.BinaryOperator;
 final class TimeEvidence {
     private final List<Entry> segments;
     private final LogSearch log;
-    private final Instant time;
+    private final Instant time;private final Instant now;
 
     /// The revisions that the cluster had reached when snapshots began, with those times.
     private final NavigableMap<Long, Instant> snapshots = new TreeMap<>();
@@ -37,17 +37,19 @@ final class TimeEvidence {
     private final NavigableMap<Long, RevisionTime> known = new TreeMap<>();
     private final Set<Entry> read = new HashSet<>();
 
-    private TimeEvidence(List<Entry> segments, LogSearch log, Instant time) {
+    private TimeEvidence(List<Entry> segments, LogSearch log, Instant time, Instant now) {
         this.segments = segments;
         this.log = log;
-        this.time = time;
+        this.time = time;this.now = now;
     }
 
     /// Reads the segments whose times enclose the given one.
+///
+/// @param now no revision can be later than this
     static TimeEvidence read(
-            RestorableCatalog catalog, LineageId lineage, LogSearch log, Instant time)
+            RestorableCatalog catalog, LineageId lineage, LogSearch log, Instant time, Instant now)
             throws IOException {
-        var evidence = new TimeEvidence(catalog.segments(lineage), log, time);
+        var evidence = new TimeEvidence(catalog.segments(lineage), log, time, now);
         for (var backup : catalog.usable(lineage)) {
             // Higher revisions were written while the snapshot was taken.
             long barrier = backup.manifest().source().barrierRevision();
@@ -120,8 +122,10 @@ final class TimeEvidence {
                 .orElse(0);
     }
 
-    private Optional<RevisionTime> firstLater() {
-        return known.values().stream().filter(this::isLater).findFirst();
+    /// Skips times that are certainly wrong, because both a later revision and the present contradict them.
+private Optional<RevisionTime> firstLater() {
+long received = lastReceived();
+return known.values().stream().filter(this::isLater).filter(later -> later.revision() > received || !runsBackward(later.notBefore(), now)).findFirst();
     }
 
     /// Returns the highest revision that the cluster had certainly reached, or 0.
@@ -171,9 +175,8 @@ final class TimeEvidence {
 
     /// Returns the candidates if a later revision contradicts the first that is recorded as later
     /// than the time.
-    ///
-    /// @param now no revision can be later than this
-    Optional<Candidates> candidates(Instant now) throws IOException {
+    
+    Optional<Candidates> candidates() throws IOException {
         if (firstLater().isEmpty()) {
             return Optional.empty();
         }

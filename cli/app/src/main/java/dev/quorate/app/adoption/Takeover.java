@@ -44,7 +44,7 @@ record Takeover(
                                         + " cluster adopt printed as \"Signing key\""));
     }
 
-    /// @throws OperatorException if the key was replaced before, or the cluster must be recovered
+    /// @throws OperatorException if the key was replaced before, the store does not return the earlier settings, or the cluster must be recovered
     ///   from its escrow
     static Takeover of(BackupRepository repository, VerifyingKey earlier, SpecReader reader)
             throws IOException {
@@ -56,7 +56,11 @@ record Takeover(
                     "pass the fingerprint that the other manager printed with --trust\n"
                             + replaced.get().undo());
         }
-        var spec =
+        // Without the earlier settings, the new manager would prune by the default retention.
+var _ = repository.untrustedClusterManifest(earlier);
+var lineages = repository.lineages(earlier);
+lineages.unread().requireNone("cannot continue the backups");
+var spec =
                 repository
                                         .spec(earlier)
                                         .map(text -> reader.readStored("cluster.json", text))
@@ -74,7 +78,7 @@ record Takeover(
         }
         return new Takeover(
                 earlier,
-                repository.lineages(earlier).manifests().stream()
+                lineages.manifests().stream()
                         .max(Comparator.comparing(LineageManifest::openedAt)),
                 spec,
                 repository
