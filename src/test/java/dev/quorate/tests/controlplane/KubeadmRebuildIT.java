@@ -20,7 +20,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Rebuilds a kubeadm control plane with encryption at rest from the backup store alone.
@@ -28,6 +31,8 @@ public class KubeadmRebuildIT {
     private static final String PKI = "/etc/kubernetes/pki/";
     private static final String STOPPED = "/etc/kubernetes/manifests/.quorate-stopped/";
     private static final String DROP_IN = "/etc/systemd/system/kubelet.service.d/20-site.conf";
+    private static final String INTRUDER = "/etc/kubernetes/manifests/intruder.yaml";
+    private static final String CRON = "/etc/cron.d/intruder";
     private static final String RESTORE = "restore run -c prod --in-place --confirm prod ";
 
     @RegisterExtension private final Quorate lost = Quorate.offlineForEachTest();
@@ -64,8 +69,12 @@ public class KubeadmRebuildIT {
                             h1.succeed("cat /etc/kubernetes/admin.conf"));
             started.rotateEncryptionKey();
             createSecret("late");
-            run(lost, "backup now -c prod").expect(0);
+            var late =
+                    run(lost, "backup now -c prod -o json").expect(0).json().path("id").asString();
             assertThat(versions()).hasSize(4);
+            var beforeIntrusion = Instant.now();
+            plantStaticPod(h1);
+            run(lost, "backup now -c prod").expect(0);
             readsSecretsFromBeforeTheKeyRotation(early, identity);
 
             started.hosts().all().forEach(TestHost::kill);
@@ -75,7 +84,7 @@ public class KubeadmRebuildIT {
                             "dr recover-manager --store file://%s --trust %s%s"
                                     .formatted(store(), fingerprint(adopted), identity))
                     .expect(0);
-            rebuildsAllNodes(identity);
+            rebuildsAllNodes(late, beforeIntrusion, identity);
 
             h1.upload(admin, "/root/old.conf");
             var kubectl = "/opt/tools/kubectl --kubeconfig /root/old.conf ";
@@ -126,36 +135,45 @@ public class KubeadmRebuildIT {
         assertThat(run(lost, get + identity).expect(0).out()).contains("ZWFybHk=");
     }
 
-    private void rebuildsAllNodes(String identity) throws Exception {
+    private void rebuildsAllNodes(String backup, Instant beforeIntrusion, String identity)
+            throws Exception {
         var h1 = kubernetes.hosts().host(1);
-        var latest = RESTORE + "--latest";
-        assertThat(run(next, latest + identity).err()).contains("host trust");
+        var earlier = RESTORE + "--to-snapshot " + backup;
+        assertThat(run(next, earlier + identity).err()).contains("host trust");
         run(next, "host trust -c prod --replace h1 --replace h2 --yes").expect(0);
-        assertThat(run(next, latest).err())
+        assertThat(run(next, earlier).err())
                 .contains("encrypted for the escrow recipient", "--identity");
         h1.succeed("hostname other");
-        assertThat(run(next, latest + identity).err()).contains("hostnamectl set-hostname h1");
+        assertThat(run(next, earlier + identity).err()).contains("hostnamectl set-hostname h1");
         h1.succeed(
                 "hostname h1; mkdir -p /etc/kubernetes; echo '  certificate-authority-data:"
                         + " b3RoZXI=' >/etc/kubernetes/kubelet.conf");
-        assertThat(run(next, latest + identity).err()).contains("has joined another cluster");
+        assertThat(run(next, earlier + identity).err()).contains("has joined another cluster");
         h1.succeed(
                 "rm /etc/kubernetes/kubelet.conf; mkdir -p %1$s; echo foreign >%1$sca.crt"
                         .formatted(PKI));
         var listing = "find /etc/kubernetes /var/lib/etcd 2>&1 || true";
         var before = h1.succeed(listing);
 
-        var plan = run(next, latest + identity + " --dry-run").expect(0);
+        var plan = run(next, earlier + identity + " --dry-run").expect(0);
 
         assertThat(words(plan))
                 .contains(
                         "Node h2 has no control plane",
                         "These files on node h1 differ",
-                        PKI + "ca.crt")
-                .doesNotContain("Retired keys", "expired");
+                        PKI + "ca.crt",
+                        INTRUDER + ": added after this point",
+                        CRON + ": added after this point, outside kubeadm's directories",
+                        DROP_IN + ": outside kubeadm's directories")
+                .doesNotContain("expired");
+        run(next, earlier + identity + " --yes")
+                .expectRefusal(7, "--files-at", "--accept-file " + INTRUDER);
         assertThat(h1.succeed(listing)).isEqualTo(before);
 
-        run(next, latest + identity).expect(0);
+        var clean = accepting(RESTORE + "--latest --files-at " + beforeIntrusion + identity);
+        assertThat(words(run(next, clean).expect(0))).doesNotContain("Retired keys");
+
+        h1.succeed("test ! -e %s && test ! -e %s".formatted(INTRUDER, CRON));
 
         assertThat(h1.succeed("cat /etc/kubernetes/quarantine-*" + PKI + "ca.crt"))
                 .isEqualTo("foreign");
@@ -166,7 +184,7 @@ public class KubeadmRebuildIT {
     }
 
     /// Also restores a point whose encryption key was retired.
-    private void rebuildsOneNodeWithExpiredCertificates(String restore) throws Exception {
+    private void rebuildsOneNodeWithExpiredCertificates(String requested) throws Exception {
         var h1 = kubernetes.hosts().host(1);
         var h2 = kubernetes.hosts().host(2);
         expire(h2, PKI + "etcd/peer.crt", PKI + "etcd/ca");
@@ -180,6 +198,7 @@ public class KubeadmRebuildIT {
         assertThat(words(run(next, "cluster status prod")))
                 .contains("files of node h2: it is empty");
 
+        var restore = accepting(requested);
         assertThat(words(run(next, restore + " --dry-run").expect(0)))
                 .contains(
                         "certificates of node h2 have expired",
@@ -225,6 +244,28 @@ public class KubeadmRebuildIT {
         assertThat(kubernetes.etcdctl(h1, "get", "/registry/secrets/default/early", "-w", "fields"))
                 .contains("aescbc:v1:key1:");
         kubernetes.kubectl(h1, "wait", "--for=condition=Ready", "node/h2", "--timeout", "3m");
+    }
+
+    /// Returns a restore with the consent that its refusal prints.
+    private String accepting(String restore) throws Exception {
+        var refusal = run(next, restore).expect(7).err();
+        return restore
+                + Pattern.compile(" --accept-file /\\S+")
+                        .matcher(refusal)
+                        .results()
+                        .map(MatchResult::group)
+                        .collect(Collectors.joining());
+    }
+
+    /// The pod's mount makes Quorate save the cron file too.
+    private static void plantStaticPod(TestHost node) {
+        node.succeed(
+                """
+                mkdir -p /etc/cron.d; echo '# planted' >%2$s
+                echo '{apiVersion: v1, kind: Pod, metadata: {name: intruder}, spec: {volumes: [{name: cron, hostPath: {path: %2$s}}],
+                  containers: [{name: intruder, image: none, imagePullPolicy: Never, volumeMounts: [{name: cron, mountPath: /cron}]}]}}' >%1$s
+                """
+                        .formatted(INTRUDER, CRON));
     }
 
     /// Signs a certificate again with an end in the past, and keeps any key in its file.

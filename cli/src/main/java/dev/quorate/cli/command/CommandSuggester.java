@@ -11,6 +11,7 @@ import picocli.CommandLine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,6 +32,9 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
 
     private static final String IDENTITY = "--identity";
     private static final String TRUST = "--trust";
+
+    /// The options whose suggested value replaces the given one.
+    private static final Set<String> REPLACED = Set.of(IDENTITY, TRUST, "--files-at");
 
     /// Returns the quoted arguments without the options that answer or suppress a prompt. A
     /// suggested command may run much later, when its plan has changed, so it must ask again.
@@ -101,9 +105,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
                 ? "quorate " + arguments()
                 : "quorate %s %s"
                         .formatted(
-                                option.equals(IDENTITY) || option.equals(TRUST)
-                                        ? argumentsWithout(option)
-                                        : arguments(),
+                                REPLACED.contains(option) ? argumentsWithout(option) : arguments(),
                                 phrase.group(1));
     }
 

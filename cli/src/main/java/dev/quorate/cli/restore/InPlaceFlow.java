@@ -14,6 +14,7 @@ import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.NodeFileOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,6 +53,7 @@ final class InPlaceFlow {
     @Mixin IdentityOption identity;
     @Mixin TrustOption trust;
     @Mixin HistoryOptions history;
+    @Mixin private NodeFileOptions files;
     @Mixin private OverrideOptions override;
     @Mixin ChangeOptions change;
     @Mixin OutputOptions output;
@@ -72,6 +75,7 @@ final class InPlaceFlow {
                                 identity.identities(),
                                 trust.fingerprints(),
                                 history.choice(),
+                                files.choice(Instant.now(), commandLine),
                                 skip,
                                 Optional.ofNullable(specFile),
                                 terminal.arguments(),
@@ -102,6 +106,7 @@ final class InPlaceFlow {
                     });
             return ExitCode.DONE;
         }
+        planner.requireConsent();
         terminal.confirmByName(
                 change,
                 confirm,

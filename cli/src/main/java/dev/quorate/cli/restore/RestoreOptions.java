@@ -174,6 +174,8 @@ final class RestoreOptions {
                                 "--in-place",
                                 "--dry-run",
                                 "--confirm",
+                                "--files-at",
+                                "--accept-file",
                                 "--override",
                                 "--reason"));
         if (target instanceof RestoreTarget.File) {

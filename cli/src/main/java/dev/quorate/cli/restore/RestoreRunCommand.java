@@ -67,7 +67,12 @@ public final class RestoreRunCommand extends BaseCommand {
                                 "--no-bump",
                                 "--keep-history",
                                 "--ca")
-                        : Stream.of("--confirm", "--override", "--reason");
+                        : Stream.of(
+                                "--files-at",
+                                "--accept-file",
+                                "--confirm",
+                                "--override",
+                                "--reason");
         others.filter(commandLine.getParseResult()::hasMatchedOption)
                 .findFirst()
                 .ifPresent(name -> {

@@ -35,12 +35,14 @@ import java.util.TreeMap;
 /// Plans and writes the files that an in-place restore needs on kubeadm nodes: all saved files of
 /// an empty node, and on any node the encryption keys that were retired after the restored point.
 ///
-/// An empty node gets its newest files, because the other nodes and the clients expect those. Its
-/// manifests are written as stopped, so the ordinary sequence of a restore continues from there.
+/// By default, an empty node gets its newest files, because the other nodes and the clients expect
+/// those; see [FileReview]. Its manifests are written as stopped, so the ordinary sequence of a
+/// restore continues from there.
 public final class ControlPlaneRebuild {
     private final Cluster cluster;
     private final Catalog catalog;
     private final AgeIdentities identities;
+    private final FileReview review;
     private final Instant now;
     private final NoticeListener progress;
     private final String quarantine;
@@ -61,12 +63,14 @@ public final class ControlPlaneRebuild {
             Cluster cluster,
             Catalog catalog,
             AgeIdentities identities,
+            FileReview.Choice choice,
             Instant now,
             NoticeListener progress) {
         this.progress = progress;
         this.cluster = cluster;
         this.catalog = catalog;
         this.identities = identities;
+        this.review = new FileReview(choice, identities);
         this.now = now;
         this.quarantine = "/etc/kubernetes/quarantine-" + BackupId.stamp(now);
     }
@@ -85,14 +89,18 @@ public final class ControlPlaneRebuild {
         return versions;
     }
 
-    /// Returns the newest files of a node, with the control plane's manifests as stopped.
+    private List<Version> versionsOf(String node) {
+        return versions().stream().filter(version -> version.node().equals(node)).toList();
+    }
+
+    /// Returns the selected files of a node, with the control plane's manifests as stopped.
     Optional<NodeFiles> saved(HostSpec host) throws IOException {
-        var version = ControlPlaneFiles.newest(versions(), host.name());
-        if (version.isEmpty()) {
+        var saved = versionsOf(host.name());
+        if (saved.isEmpty()) {
             return Optional.empty();
         }
         var entries = new TreeMap<String, NodeFiles.Entry>();
-        version.get()
+        review.select(saved)
                 .open(identities)
                 .entries()
                 .forEach((path, entry) -> entries.put(KubeadmNode.whenStopped(path), entry));
@@ -125,7 +133,7 @@ public final class ControlPlaneRebuild {
         var wanted = new TreeMap<>(node.empty() ? files.entries() : Map.of());
         if (node.empty()) {
             requireHostname(node, files);
-            var version = ControlPlaneFiles.newest(versions(), node.name()).orElseThrow();
+            var version = review.select(versionsOf(node.name()));
             notes.add(
                     "Node %s has no control plane. It gets the %s that were saved at %s."
                             .formatted(
@@ -170,6 +178,13 @@ public final class ControlPlaneRebuild {
                     "the kubelet on node %s has joined another cluster".formatted(node.name()));
         }
         wanted.entrySet().removeIf(at -> found.has(at.getKey(), at.getValue()));
+        if (node.empty()) {
+            notes.addAll(
+                    review.review(
+                            versionsOf(node.name()),
+                            point.orElse(Instant.EPOCH),
+                            path -> wanted.containsKey(KubeadmNode.whenStopped(path))));
+        }
         var change = new NodeFiles(wanted);
         var replaced = change.files().stream().filter(found.files()::contains).toList();
         if (!replaced.isEmpty()) {
@@ -232,8 +247,16 @@ public final class ControlPlaneRebuild {
         return configs;
     }
 
+    /// Checks that the operator has accepted the planned files that need consent.
+    ///
+    /// @throws OperatorException with `UNCONFIRMED` otherwise
+    public void requireConsent() {
+        review.requireConsent();
+    }
+
     /// Writes the planned files.
     public void apply() throws IOException, InterruptedException {
+        requireConsent();
         for (var each : changes.entrySet()) {
             var access = new NodeFileAccess(each.getKey().shell());
             var files = each.getValue().files();

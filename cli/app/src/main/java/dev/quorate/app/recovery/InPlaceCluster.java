@@ -97,6 +97,7 @@ record InPlaceCluster(
                             cluster,
                             catalog,
                             options.identities(),
+                            options.files(),
                             app.clock().instant(),
                             progress);
             try (var _ = progress.task("Reading etcd's configuration on the nodes")) {

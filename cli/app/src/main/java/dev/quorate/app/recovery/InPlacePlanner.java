@@ -27,6 +27,8 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.Restorer;
+import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
+import dev.quorate.restore.kubeadm.FileReview;
 import dev.quorate.restore.node.NodeTarget;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -55,6 +57,7 @@ public final class InPlacePlanner implements Closeable {
     ///
     /// @param store overrides the store to restore from
     /// @param trust the fingerprints to trust in place of the cluster's key
+    /// @param files the saved files that empty kubeadm nodes get
     /// @param skipUnreachable whether the operator has accepted hosts that cannot be fenced
     /// @param specFile a spec with other hosts or addresses
     /// @param command the command line after `quorate`
@@ -63,6 +66,7 @@ public final class InPlacePlanner implements Closeable {
             AgeIdentities identities,
             List<String> trust,
             HistoryChoice history,
+            FileReview.Choice files,
             boolean skipUnreachable,
             Optional<Path> specFile,
             String command,
@@ -350,6 +354,13 @@ public final class InPlacePlanner implements Closeable {
         return Math.max(
                 ArchiveWatermark.read(cluster.state()).map(ArchiveWatermark::revision).orElse(0L),
                 LatestBackup.read(cluster.state()).map(LatestBackup::revision).orElse(0L));
+    }
+
+    /// Refuses a plan early that [#apply] would refuse only after it has prepared the data.
+    ///
+    /// @throws OperatorException if files of a kubeadm node lack the operator's consent
+    public void requireConsent() {
+        nodes().flatMap(Nodes::rebuild).ifPresent(ControlPlaneRebuild::requireConsent);
     }
 
     /// Runs the replacement, or resumes it.

@@ -1,0 +1,49 @@
+package dev.quorate.cli.option;
+
+import dev.quorate.restore.kubeadm.FileReview;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// The options that decide which saved files an empty kubeadm node gets.
+public final class NodeFileOptions {
+    @Option(
+            names = "--files-at",
+            paramLabel = "TIME",
+            description =
+                    "Rebuild empty kubeadm nodes with the last files that were saved until this"
+                            + " time (default: the newest).")
+    private @Nullable String at;
+
+    @Option(
+            names = "--accept-file",
+            paramLabel = "PATH",
+            description =
+                    "Write this file on empty kubeadm nodes although it changed after the restored"
+                            + " point or is outside kubeadm's directories. Repeatable.")
+    private List<String> accepted = new ArrayList<>();
+
+    /// Returns the operator's decisions.
+    ///
+    /// @throws ParameterException if the time is invalid
+    public FileReview.Choice choice(Instant now, CommandLine commandLine) {
+        try {
+            var time =
+                    Optional.ofNullable(at)
+                            .map(text -> TimePoint.parse(text, now, ZoneId.systemDefault()));
+            return new FileReview.Choice(time, Set.copyOf(accepted));
+        } catch (IllegalArgumentException invalid) {
+            throw new ParameterException(commandLine, "--files-at: " + invalid.getMessage());
+        }
+    }
+}
