@@ -24,11 +24,11 @@ mv -T /var/lib/rancher/${product}/server/db /var/lib/rancher/${product}/server/d
 systemctl start ${owner.unit()}
 ```
 @elseif(owner.installation() == KUBEADM)
-On every control plane node, copy `${owner.tool()}` out of the running etcd container. If etcd is not running, take `${owner.tool()}` from an etcd release of the same minor version instead:
+On every control plane node, copy `${owner.tool()}` out of the running etcd container. Do not run this copy as root. If etcd is not running, copy `${owner.tool()}` from an etcd release of the same minor version to `${owner.copiedTool()}` instead:
 
 ```sh
 for fd in /proc/[0-9]*/fd/*; do
-    if [ "$fd" -ef /var/lib/etcd/member/snap/db ]; then cp "${"$"}{fd%/fd/*}/root/usr/local/bin/${owner.tool()}" /usr/local/bin/; fi
+    if [ "$fd" -ef /var/lib/etcd/member/snap/db ]; then dd iflag=nofollow if="${"$"}{fd%/fd/*}/root/usr/local/bin/${owner.tool()}" of=${owner.copiedTool()}; fi
 done
 ```
 

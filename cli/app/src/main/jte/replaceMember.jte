@@ -62,11 +62,11 @@ Add a learner with the same name and peer URL:
 quorate etcdctl -c ${name} -- member add MEMBER_NAME --learner --peer-urls=PEER_URL
 ```
 
-On the failed node, put the printed settings into etcd's configuration, including the initial cluster state `existing`. Then quarantine the old data, and start etcd. Change `OLD` if the `--data-dir` differs, and also move a separate `--wal-dir`:
+On the failed node, put the printed settings into etcd's configuration, including the initial cluster state `existing`. Then quarantine the old data, and start etcd. Change `DATA` if the `--data-dir` differs, and also move a separate `--wal-dir`:
 
 ```sh
-OLD=${owner.dataDir()}/member
-{ [ ! -e "$OLD" ] || mv -T "$OLD" "$OLD.before-$(date +%s)"; } && systemctl enable --now ${owner.unit()}
+DATA=${owner.dataDir()}
+${owner.startEmpty()}
 ```
 
 On the manager, promote the learner with its new ID. etcd refuses until the learner has caught up:

@@ -13,6 +13,7 @@ import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.hosts.Workstation;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /// Tests which etcd binaries root copies on a machine that can download none, and as which user it
 /// runs them.
@@ -131,6 +133,41 @@ class CopiedBinariesIT {
             Files.writeString(copy.resolve("etcdutl"), "changed", StandardOpenOption.APPEND);
             assertThat(machine.run("dr", "drill", "-c", "prod").expect(13).out())
                     .contains("etcdutl (etcd 3.6.16) has changed since it was first used");
+        }
+    }
+
+    @Test
+    void rescueTellsRootToRunACopyUnprivileged() throws Exception {
+        var machine = machine("");
+        try (var etcd = startEtcd()) {
+            etcd.etcdctl("put", "key", "rescued");
+            adopt(machine, etcd);
+            etcd.member(1).stop();
+            var data = etcd.member(1).dataDirectory();
+            var commands =
+                    machine.succeed(
+                                    "dr",
+                                    "rescue",
+                                    data.toString(),
+                                    "--to-file=" + directory.resolve("rescued.db"),
+                                    "-o",
+                                    "json")
+                            .json()
+                            .at("/procedures/etcd")
+                            .valueStream()
+                            .map(line -> line.asString())
+                            .filter(line -> !line.startsWith("systemctl "))
+                            .collect(Collectors.joining("\n"));
+
+            assertThat(commands)
+                    .contains("--reuid=65521")
+                    .doesNotContain("etcdutl snapshot restore");
+            Workstation.withoutTools(directory).succeed(commands);
+
+            etcd.member(1).start();
+            etcd.awaitReady();
+            assertThat(etcd.etcdctl("get", "key")).contains("rescued");
+            assertThat(data).isDirectoryContaining("glob:**/member.before-*");
         }
     }
 

@@ -129,7 +129,7 @@ class OwnerChangesIT {
                                     block.startsWith(
                                                     "quorate restore run -c prod --latest"
                                                             + " --to-file")
-                                            || block.startsWith("DATA="))
+                                            || block.contains(" snapshot restore "))
                             .map(block ->
                                     block.replace(
                                                     "/root/etcd-restore.db",

@@ -155,7 +155,12 @@ class KubeadmIT {
 
             assertThat(drillInTheDaemonsSandbox(node)).containsIgnoringCase("passed");
             assertThat(run(node, "quorate dr runbook -c prod").expect(0).out())
-                    .contains("kubeadm", "/etc/kubernetes/manifests", "etcdutl snapshot restore");
+                    .contains(
+                            "kubeadm",
+                            "/etc/kubernetes/manifests",
+                            "/root/etcdutl-copy",
+                            "setpriv",
+                            "snapshot restore");
 
             // The node is the spec's only host, and has `local: true`.
             assertThat(

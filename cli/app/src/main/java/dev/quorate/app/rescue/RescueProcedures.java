@@ -4,7 +4,9 @@ import static dev.quorate.backup.inspect.ShellText.quoted;
 
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson;
+import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.restore.rebuild.RevisionBump;
 import dev.quorate.restore.rescue.read.DataDirectory;
 
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -35,7 +38,9 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
             throws IOException {
         var members = members(directories);
         var tool =
-                quoted(binaries.directory().resolve(binaries.restoreTool().fileName()).toString());
+                new DataProcedure.Tool(
+                        binaries.directory().resolve(binaries.restoreTool().fileName()).toString(),
+                        binaries.origin() == ReleaseOrigin.COPIED);
         var cluster =
                 members.size() > 1
                         ? quoted(
@@ -46,27 +51,13 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                                         .collect(Collectors.joining(",")))
                         : "\"$NAME=$PEER\"";
         var bumps = binaries.version().hashesAtCompactRevision();
-        var install =
-                """
-                NOW=$(date +%%s)
-                { [ ! -e "$DATA/member/snap/db" ] || flock -w 60 "$DATA/member/snap/db" true; } &&
-                %s snapshot restore %s \\
-                    --data-dir "$DATA/restored-$NOW" --name "$NAME" --initial-advertise-peer-urls "$PEER" \\
-                    --initial-cluster %s \\
-                    --initial-cluster-token rescue-%d%s &&
-                chown -R --reference="$DATA" "$DATA/restored-$NOW" &&
-                { [ ! -e "$DATA/member" ] || mv -T "$DATA/member" "$DATA/member.before-$NOW"; } &&
-                mv -T "$DATA/restored-$NOW/member" "$DATA/member"
-                """
-                        .formatted(
-                                tool,
-                                quoted(file.toString()),
-                                cluster,
-                                now.getEpochSecond(),
-                                bumps
-                                        ? " --bump-revision %d --mark-compacted"
-                                                .formatted(RevisionBump.REVISIONS)
-                                        : "");
+        var flags = new ArrayList<String>();
+        flags.add("--name \"$NAME\" --initial-advertise-peer-urls \"$PEER\"");
+        flags.add("--initial-cluster " + cluster);
+        flags.add("--initial-cluster-token rescue-" + now.getEpochSecond());
+        if (bumps) {
+            flags.add("--bump-revision %d --mark-compacted".formatted(RevisionBump.REVISIONS));
+        }
         var nodes =
                 members.size() > 1
                         ? "# Copy the file and %s to the same paths on all %s, and finish each step on all of them.\n"
@@ -90,7 +81,10 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                 systemctl start kubelet
                 until kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /readyz; do sleep 5; done
                 """
-                        .formatted(nodes, install);
+                        .formatted(
+                                nodes,
+                                DataProcedure.install(
+                                        tool, file.toString(), flags, Optional.empty()));
         var etcd =
                 """
                 %s# 1. Stop etcd.
@@ -103,7 +97,8 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                                 nodes,
                                 members.size() > 1 ? "Run only the NAME line of this node. " : "",
                                 variables(members, directories),
-                                install + separateLog(directories),
+                                DataProcedure.install(
+                                        tool, file.toString(), flags, separateLog(directories)),
                                 bumps
                                         ? ""
                                         : ", and restart its clients: resumed watches could miss"
@@ -116,18 +111,11 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                 etcd.lines().toList());
     }
 
-    private static String separateLog(List<DataDirectory> directories) {
+    private static Optional<Path> separateLog(List<DataDirectory> directories) {
         return directories.stream()
                 .filter(DataDirectory::onlyLog)
                 .findFirst()
-                .map(log ->
-                        """
-                        WAL=%s  # must be etcd's --wal-dir
-                        [ ! -d "$DATA/restored-$NOW" ] || [ -d "$DATA/restored-$NOW/member" ] || { mkdir "$WAL/before-$NOW" &&
-                            mv "$WAL"/*.wal "$WAL/before-$NOW" && mv "$DATA"/member/wal/*.wal "$WAL"; }
-                        """
-                                .formatted(quoted(log.dataDir().toString())))
-                .orElse("");
+                .map(DataDirectory::dataDir);
     }
 
     private static String variables(List<Member> members, List<DataDirectory> directories) {

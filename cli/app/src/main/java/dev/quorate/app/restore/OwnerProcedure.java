@@ -1,5 +1,7 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.app.host.DataProcedure;
+import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
@@ -8,6 +10,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Provides the values for the steps that the owner of an external cluster takes to repair it or to
@@ -87,5 +90,30 @@ record OwnerProcedure(
                         .flatMap(member -> member.version().stream())
                         .anyMatch(version -> version.startsWith("3.4."));
         return old ? "etcdctl" : "etcdutl";
+    }
+
+    /// Returns where a kubeadm node keeps the tool that was copied from etcd's container.
+    String copiedTool() {
+        return "/root/" + tool() + "-copy";
+    }
+
+    /// Returns the commands that install the snapshot file for a member.
+    String install(KnownMembers.Member member) {
+        var copied = installation == Installation.KUBEADM;
+        var tool = new DataProcedure.Tool(copied ? copiedTool() : tool(), copied);
+        var flags =
+                List.of(
+                        "--name %s --initial-advertise-peer-urls %s"
+                                .formatted(
+                                        ShellText.quoted(member.name()),
+                                        ShellText.quoted(String.join(",", member.peerUrls()))),
+                        "--initial-cluster " + ShellText.quoted(initialCluster()),
+                        "--initial-cluster-token restore-" + at.getEpochSecond());
+        return DataProcedure.install(tool, SNAPSHOT, flags, Optional.empty());
+    }
+
+    /// Returns the commands that quarantine a member's data and start its unit.
+    String startEmpty() {
+        return DataProcedure.quarantine("systemctl enable --now " + unit);
     }
 }

@@ -37,7 +37,9 @@ public record ScratchAccount(int id) {
     /// Debian and systemd assign neither ID. Unlike `nobody`, no other service shares them.
     private static final int SCRATCH = 65_520;
 
-    private static final int COPIED = 65_521;
+    /// The user ID for binaries that were copied from a member.
+    public static final int COPIED = 65_521;
+
     private static final String MARKER = "scratch-account";
 
     /// `CHOWN`, `DAC_OVERRIDE`, `FOWNER`, `KILL`, `SETGID` and `SETUID`; see capabilities(7).
