@@ -363,7 +363,7 @@ chmod +x /usr/local/bin/stat
                 "mkdir /srv/private/member; runuser -u quorate-etcd -- ln -s /srv/private %s/.staged-prod"
                         .formatted(DATA));
         assertThatThrownBy(() -> ssh.installData(host(), directory.resolve("staged")))
-                .hasMessageContaining("Permission denied");
+                .hasMessageContaining(".staged-prod is a symbolic link");
         assertThat(server.succeed("stat -c %U /srv/private/member; cat /srv/private/key"))
                 .isEqualTo("root\nsecret");
     }

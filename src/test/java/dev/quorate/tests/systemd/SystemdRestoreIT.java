@@ -185,8 +185,8 @@ class SystemdRestoreIT extends SystemdScenario {
                     node,
                     "/usr/local/bin/mv",
                     "#!/bin/sh\n"
-                        + "case $3 in */quarantine-*/member) echo power cut >&2; exit 1;; esac\n"
-                        + "exec /bin/mv \"$@\"");
+                            + "case $PWD in */quarantine-*) echo power cut >&2; exit 1;; esac\n"
+                            + "exec /bin/mv \"$@\"");
             node.succeed("chmod +x /usr/local/bin/mv");
         }
         run(LATEST).expectRefusal(15, "power cut", "has not finished");

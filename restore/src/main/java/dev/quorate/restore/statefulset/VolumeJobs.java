@@ -8,6 +8,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.Waiting;
 import dev.quorate.io.DiskReserve;
+import dev.quorate.manager.host.HostScript;
 import dev.quorate.manager.host.ssh.Download;
 import dev.quorate.manager.host.ssh.Upload;
 
@@ -64,7 +65,7 @@ final class VolumeJobs {
                                         "set external.statefulSet.image in the spec to a Quorate"
                                                 + " image that the nodes can pull"));
         try (var in = Objects.requireNonNull(VolumeJobs.class.getResourceAsStream("volume.sh"))) {
-            this.script = new String(in.readAllBytes(), UTF_8);
+            this.script = HostScript.of(new String(in.readAllBytes(), UTF_8));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.app.host;
 
 import dev.quorate.Text;
+import dev.quorate.manager.host.HostScript;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.HostSpec;
@@ -91,7 +92,8 @@ final class ServerProbe {
                 Objects.requireNonNull(ServerProbe.class.getResourceAsStream("check-host.sh"))) {
             var result =
                     connection.run(
-                            new String(script.readAllBytes(), StandardCharsets.UTF_8),
+                            HostScript.of(
+                                    new String(script.readAllBytes(), StandardCharsets.UTF_8)),
                             all,
                             timeout);
             result.out()

@@ -23,7 +23,7 @@ disk() {
     echo "free $(df -B1 --output=avail "$directory" | sed 1d)"
     [ ! -e "$data/member" ] || echo "data present"
     [ "$(stat -L -c %U "$data" 2>/dev/null)" = quorate-etcd ] ||
-        find "$data/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'quarantine-*' -printf 'file %f\n' -quit
+        inside "$data" find . -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'quarantine-*' -printf 'file %f\n' -quit
     parent=$data
     while parent=${parent%/*} && [ -n "$parent" ]; do
         case $(stat -L -c '%U %G %A' "$parent" 2>/dev/null) in
@@ -32,15 +32,15 @@ disk() {
         esac
     done
     # Like etcd's WAL, the file is preallocated, so that a sync does not update its size.
-    probe=$directory/.quorate-check-$$
-    if error=$(dd if=/dev/zero of="$probe" bs=2048 count=50 conv=fsync 2>&1); then
-        timeout 1 sh -c 'for n in $(seq 0 49); do
-            dd if=/dev/zero of="$1" bs=2048 count=1 seek=$n conv=notrunc oflag=dsync 2>&1
+    probe=./.quorate-check-$$
+    if error=$(inside "$directory" dd if=/dev/zero of="$probe" bs=2048 count=50 conv=excl,fsync 2>&1); then
+        inside "$directory" timeout 1 sh -c 'for n in $(seq 0 49); do
+            dd if=/dev/zero of="$1" bs=2048 count=1 seek=$n conv=notrunc oflag=dsync,nofollow 2>&1
         done' sh "$probe" | sed -n 's/.* copied, \([^ ]*\) s,.*/fsync \1/p'
     else
-        printf '%s\n' "$error" | sed -n '1s/.*: /unwritable /p'
+        printf '%s\n' "$error" | sed -n '1s/^\(.*: \)\?/unwritable /p'
     fi
-    rm -f "$probe"
+    inside "$directory" rm -f "$probe"
 }
 
 # A refused connection does not tell a firewall from an unused port, so something has to listen.
@@ -73,7 +73,7 @@ facts() {
         timeout 3 getent ahosts "$name" | while read -r address _; do echo "resolved:$name $address"; done
     done
     record=/var/lib/quorate-etcd/$cluster/guard/identity.json
-    [ ! -e "$record" ] || echo "owner $(sed -n 's/^  "clusterUid": "\(.*\)",$/\1/p' "$record")"
+    [ ! -e "$record" ] || echo "owner $(read_start "$record" | sed -n 's/^  "clusterUid": "\(.*\)",$/\1/p')"
     if [ "$role" = target ]; then
         # The listener of an interrupted check may still be running.
         systemctl stop "$listener" 2>/dev/null

@@ -7,6 +7,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.HostScript;
 import dev.quorate.manager.host.WalReader;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -184,7 +185,7 @@ public record ExternalNode(
         try {
             var result =
                     new SshConnection(host, stateRoot, "-c " + cluster)
-                            .run(text, arguments, payload, deadline, output);
+                            .run(HostScript.of(text), arguments, payload, deadline, output);
             if (result.exitCode() != 0) {
                 var reason = result.err().strip().lines().reduce((_, last) -> last);
                 throw failed(

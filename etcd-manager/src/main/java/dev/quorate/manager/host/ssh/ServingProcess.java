@@ -2,6 +2,7 @@ package dev.quorate.manager.host.ssh;
 
 import dev.quorate.Text;
 import dev.quorate.manager.host.GuardScript;
+import dev.quorate.manager.host.HostScript;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +38,7 @@ public record ServingProcess(SshConnection node, String address, int port) {
                             + pattern(socket.getLocalAddress(), socket.getLocalPort());
             var arguments = new ArrayList<>(List.of(ends));
             arguments.addAll(names);
-            var script = GuardScript.resource("ssh/copy-binaries.sh");
+            var script = HostScript.of(GuardScript.resource("ssh/copy-binaries.sh"));
             var result = node.run(script, arguments, _ -> {}, COPY_MAX, Optional.of(archive));
             var said = Text.printable(result.err().lines().reduce((_, last) -> last).orElse(""));
             if (result.exitCode() != 0) {

@@ -9,6 +9,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.GuardRefusal;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.HostScript;
 import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.IdentityFormat;
 import dev.quorate.manager.host.IdentityRecord;
@@ -545,13 +546,11 @@ public final class SshHost implements Hosts {
         return new SshConnection(host, owner.stateRoot()).failures();
     }
 
-    /// Leaves out comments and indentation, because the remote shell reads the script one byte at a
-    /// time.
     private static String script(String name) {
         var text =
                 GuardScript.resource("ssh/common.sh")
                         + GuardScript.resource("ssh/" + name)
                         + "\"$@\"\n";
-        return text.replaceAll("(?m)^ *#.*\n", "").replaceAll("(?m)^ +", "");
+        return HostScript.of(HostScript.compact(text));
     }
 }

@@ -6,10 +6,7 @@ durable() {
 }
 
 directory() {
-    [ ! -d "$1/" ] || return 0
-    directory "${1%/*}"
-    mkdir -m 0755 "$1"
-    durable "${1%/*}/"
+    make_parent "$1/."
 }
 
 # put FILE MODE OWNER CONTENT. The draft is in a directory that only root can write.
@@ -53,20 +50,21 @@ lock_data() {
     pid=$(etcd_on "$data")
     [ -z "$pid" ] || fail DATA_IN_USE "etcd (PID $pid) is running on $data"
     [ -f "$state/guard/lock" ] || return 0
-    exec 9<"$state/guard/lock"
-    flock -w 2 9 || fail DATA_IN_USE "$data is in use by another process"
+    take_lock "$state/guard/lock" 2 || fail DATA_IN_USE "$data is in use by another process"
 }
 
 # Gives the data directory to etcd's user, unless it has files that may belong to something else.
 own_data() {
-    directory "$data"
-    if [ "$(stat -L -c %U "$data")" != "$user" ]; then
-        foreign=$(find "$data/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'quarantine-*' -print -quit)
-        [ -z "$foreign" ] || fail HOST_OCCUPIED "$data belongs to another user and contains $foreign"
-        chown "$user:" "$data"
+    make_directory "$data" 0700
+    enter "$data"
+    if [ "$(stat -c %U .)" != "$user" ]; then
+        foreign=$(find . -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'quarantine-*' -printf %f -quit)
+        [ -z "$foreign" ] || fail HOST_OCCUPIED "$data belongs to another user and contains $data/$foreign"
+        chown "$user:" .
     fi
-    chmod 0700 "$data"
-    durable "$data"
+    chmod 0700 .
+    durable .
+    cd /
 }
 
 # write_record CONTENT PREVIOUS KIND. The manager has checked that CONTENT may replace PREVIOUS (base64).
@@ -78,23 +76,21 @@ write_record() {
         [ ! -e "$data/member" ] || fail HOST_OCCUPIED "the data directory already contains data"
         own_data
     fi
-    [ "$(read_file "$record" 2>/dev/null | base64 -w 0)" = "$2" ] || fail HOST_OCCUPIED "the record has just changed"
+    [ "$(read_start "$record" 2>/dev/null | base64 -w 0)" = "$2" ] || fail HOST_OCCUPIED "the record has just changed"
     put "$record" 0600 "$user" "$1"
 }
 
-# receive DIRECTORY CHECKSUMS RUNNER. Unpacks standard input into $incoming. RUNNER is as_etcd, or env for root. Other
-# changes may run meanwhile, so the epoch is checked again afterwards.
+# receive DIRECTORY CHECKSUMS OWNER MODE. Unpacks standard input into $incoming. Other changes may run meanwhile, so the
+# epoch is checked again afterwards.
 receive() {
-    rm -rf "$1/.incoming-$cluster".*
+    remove "$1/.incoming-$cluster".*
     incoming=$1/.incoming-$cluster.$$
-    trap 'rm -rf "$incoming"' EXIT
+    trap 'remove "$incoming"' EXIT
     trap 'exit 1' HUP PIPE TERM
     exec 8>&- 9>&-
-    $3 mkdir "$incoming"
-    $3 tar -xz --no-same-owner -C "$incoming"
-    printf %s "$2" | $3 sh -c 'cd "$1" && sha256sum --status -c' - "$incoming" ||
-        fail UPLOAD_MISMATCH "the uploaded files do not match their SHA-256 digests"
-    $3 find "$incoming" -exec sync {} +
+    unpack "$incoming" "$2" || fail UPLOAD_MISMATCH "the uploaded files do not match their SHA-256 digests"
+    hand_over "$3" "$4"
+    cd /
     fence
 }
 
@@ -102,10 +98,8 @@ receive() {
 install_binary() {
     fence
     directory "${1%/*}"
-    receive "${1%/*}" "$2" env
-    chmod 0755 "$incoming/${1##*/}"
-    mv -fT "$incoming/${1##*/}" "$1"
-    durable "$1" "${1%/*}"
+    receive "${1%/*}" "$2" root: 0755
+    move "$incoming/${1##*/}" "$1"
 }
 
 require_no_data() {
@@ -118,15 +112,14 @@ install_data() {
     create_user
     require_no_data
     own_data
-    rm -rf "$staged"
-    receive "$data" "$1" as_etcd
+    remove "$staged"
+    receive "$data" "$1" "$user:" go=
     move_into_place "$incoming"
 }
 
 move_into_place() {
     require_no_data
-    as_etcd mv -T "$1/member" "$data/member"
-    durable "$data"
+    install_member "$1" "$data"
 }
 
 staged=$data/.staged-$cluster
@@ -136,19 +129,18 @@ stage_data() {
     discard_staged
     create_user
     own_data
-    receive "$data" "$1" as_etcd
-    as_etcd mv -T "$incoming" "$staged"
+    receive "$data" "$1" "$user:" go=
+    move "$incoming" "$staged"
 }
 
 install_staged() {
     fence
     move_into_place "$staged"
-    as_etcd rmdir "$staged"
 }
 
 discard_staged() {
     fence
-    rm -rf "$staged"
+    remove "$staged"
 }
 
 # key_pair DIRECTORY, then three times FILE CONTENT. etcd reads the files through the link "current".
@@ -169,10 +161,15 @@ key_pair() {
     fi
 }
 
+# record_has FIELD VALUE
+record_has() {
+    read_start "$record" 2>/dev/null | grep -qxF "  \"$1\": \"$2\","
+}
+
 # install_certificates MEMBER, then the arguments of key_pair twice
 install_certificates() {
     fence
-    grep -qsxF "  \"member\": \"$1\"," "$record" || return 0
+    record_has member "$1" || return 0
     key_pair "$2" "$3" "$4" "$5" "$6" "$7" "$8"
     shift 8
     key_pair "$@"
@@ -184,7 +181,7 @@ start() {
     fence
     create_user
     directory "$config"
-    if grep -qsxF '  "state": "PERMITTED",' "$record" && [ ! -e "$data/member" ]; then own_data; fi
+    if record_has state PERMITTED && [ ! -e "$data/member" ]; then own_data; fi
     put "$config/launch.sh" 0644 root "$2"
     put "$config/start-guard.sh" 0644 root "$3"
     put "$config/arguments" 0644 root "$4"
@@ -273,7 +270,7 @@ quarantine() {
     for old in "$data"/quarantine-[0-9]*Z-*; do
         [ -d "$old" ] && [ ! -L "$old" ] && [ -O "$old" ] || continue
         if [ -e "$old/quorate.json" ]; then
-            [ "$(read_file "$old/quorate.json" | sha256sum)" = "$(read_file "$record" 2>/dev/null | sha256sum)" ] || continue
+            [ "$(read_start "$old/quorate.json" | sha256sum)" = "$(read_start "$record" 2>/dev/null | sha256sum)" ] || continue
             [ -z "$has_data" ] || [ ! -e "$old/member" ] || continue
         else
             [ ! -e "$old/member" ] || continue
@@ -281,21 +278,18 @@ quarantine() {
         target=$old
     done
     if [ -z "$target" ]; then
-        directory "$data"
         target=$data/$1 number=1
         while [ -e "$target" ] || [ -L "$target" ]; do target=$data/$1-$((number += 1)); done
-        mkdir "$target"
-        durable "$data"
+        make_directory "$target" 0700
     fi
-    enter "${target##*/}"
+    enter "$target"
     [ -O . ] || fail HOST_OCCUPIED "$target was replaced by another user"
     if [ -e "$record" ] && [ ! -L "$record" ]; then
-        content=$(read_file "$record" && echo .)
+        content=$(read_start "$record" && echo .)
         put ./quorate.json 0600 root "${content%.}"
     fi
-    [ -z "$has_data" ] || mv -T "$data/member" ./member
-    durable . "$data"
-    rm -rf "$record" "$data/.incoming-$cluster".*
+    [ -z "$has_data" ] || move "$data/member" "$target/member"
+    remove "$record" "$data/.incoming-$cluster".*
     [ ! -d "$state/guard" ] || durable "$state/guard"
     printf %s "$target"
 }
@@ -305,6 +299,6 @@ purge() {
     [ -d "$data/$1" ] && [ ! -L "$data/$1" ] || fail NOT_FOUND "$data contains no quarantined data named '$1'"
     pid=$(etcd_on "$data/$1")
     [ -z "$pid" ] || fail DATA_IN_USE "etcd (PID $pid) is running on $data/$1"
-    rm -rf --one-file-system "${data:?}/$1"
-    durable "$data"
+    remove "$data/$1"
+    inside "$data" durable .
 }

@@ -25,24 +25,6 @@ property() {
     systemctl show -p "$1" --value "$unit"
 }
 
-# etcd's user can plant links in the data directory and next to the record. So root does its work there as that user,
-# or through one of the next two functions, or on a direct entry with a command that follows no link.
-as_etcd() {
-    setpriv --reuid=$user --regid="$(id -g $user)" --clear-groups --no-new-privs "$@"
-}
-
-# enter PATH. Changes to a directory below the data directory, unless a link leads there. A rename cannot redirect the
-# working directory afterward.
-enter() {
-    cd -P "$data" && expected=$(pwd -P)/${1#./} && cd -P "./$1" && [ "$(pwd -P)" = "$expected" ] ||
-        { echo "$data/$1 is missing or a symbolic link" >&2 && exit 1; }
-}
-
-# Prints a small file, unless it is a link.
-read_file() {
-    dd if="$1" iflag=nofollow,nonblock bs=5000 count=1 status=none
-}
-
 # Prints the PID of an etcd that uses the directory $1, however it was started.
 etcd_on() {
     # shellcheck disable=SC2013 # These paths have no spaces.

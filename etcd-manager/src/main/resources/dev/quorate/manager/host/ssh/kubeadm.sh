@@ -5,13 +5,13 @@ stopped=$manifests/.quorate-stopped
 
 # Prints the path and the content of every file that the kubelet reads, and of every stopped manifest.
 list_manifests() {
-    [ "$(systemctl show -p LoadState --value kubelet.service)" = loaded ] || fail "kubelet.service is not installed"
+    [ "$(systemctl show -p LoadState --value kubelet.service)" = loaded ] || refuse "kubelet.service is not installed"
     # Without a working kubelet, a stopped control plane would not start again.
-    [ -d "$stopped" ] || ! enabled || systemctl -q is-active kubelet.service || fail "kubelet.service is not active"
+    [ -d "$stopped" ] || ! enabled || systemctl -q is-active kubelet.service || refuse "kubelet.service is not active"
     for file in "$manifests"/* "$stopped"/*; do
         [ -f "$file" ] || continue
         case ${file##*/} in
-            etcd.yaml | kube-*.yaml) [ ! -L "$file" ] || fail "$file is a symbolic link" ;;
+            etcd.yaml | kube-*.yaml) [ ! -L "$file" ] || refuse "$file is a symbolic link" ;;
         esac
         echo "$(printf %s "$file" | base64 -w 0) $(head -c 1000000 "$file" | base64 -w 0)"
     done
@@ -68,7 +68,7 @@ end_processes() {
     shift
     while pids=$("$@") && [ -n "$pids" ]; do
         waited=$(($(date +%s) - begun))
-        [ $waited -lt 60 ] || fail "process $(printf %s "$pids" | tr '\n' ' ') does not exit"
+        [ $waited -lt 60 ] || refuse "process $(printf %s "$pids" | tr '\n' ' ') does not exit"
         [ $waited -lt 30 ] || signal=KILL
         # shellcheck disable=SC2086 # One argument per process.
         kill -s "$signal" $pids 2>/dev/null || true
@@ -85,7 +85,7 @@ stop_api() {
     started=$(systemctl show -p MainPID --value kubelet.service)
     sleep 3
     [ "$started" != 0 ] && [ "$started" = "$(systemctl show -p MainPID --value kubelet.service)" ] ||
-        fail "kubelet.service exits after a restart, so it could not start the control plane again"
+        refuse "kubelet.service exits after a restart, so it could not start the control plane again"
     end_processes KILL api_processes
 }
 
@@ -157,52 +157,60 @@ pack() {
     exec 7>&1
     status=$({ { tar -c "$@" --no-recursion --numeric-owner -C / --verbatim-files-from -T - || echo failed >&6; } |
         base64 -w 0 >&7; } 6>&1)
-    [ -z "$status" ] || fail "a file is unreadable, or changed while it was read"
+    [ -z "$status" ] || refuse "a file is unreadable, or changed while it was read"
     echo
 }
 
 pack_standard_files() {
     kubelet=/var/lib/kubelet
     # shellcheck disable=SC2046 # One argument per file.
-    pack_files $(find -L /etc/kubernetes/pki -type f ! -name '.quorate-*' ! -name '* *' 2>/dev/null) /etc/kubernetes/*.conf \
+    pack_files $(find -L /etc/kubernetes/pki -type f ! -path '*/.quorate-*' ! -name '* *' 2>/dev/null) /etc/kubernetes/*.conf \
         "$manifests"/* "$stopped"/* $kubelet/*.yaml $kubelet/kubeadm-flags.env $kubelet/pki/kubelet.* \
         $kubelet/pki/*-current.pem /etc/default/kubelet /etc/sysconfig/kubelet \
         $(systemctl show -p DropInPaths --value kubelet.service | tr ' ' '\n' | grep -v '^/run/' | grep -F /kubelet.service.d/)
 }
 
+unpacked=/run/quorate-files
+
+# keep_copy FILE QUARANTINE. With -a, cp opens no link.
+keep_copy() {
+    mkdir -p "$2${1%/*}"
+    inside "${1%/*}" cp -aT --backup=numbered "./${1##*/}" "$2$1"
+    sync -f "$2"
+}
+
 # install_files QUARANTINE PATH... Moves the entries of the tar file on standard input into place, in this order.
 install_files() {
     lock
-    quarantine=$1 incoming=/run/quorate-files
+    copies=$1
     shift
-    rm -rf "$incoming"
-    mkdir "$incoming"
-    trap 'rm -rf "$incoming"' EXIT
-    tar -xpm --numeric-owner -C "$incoming"
+    rm -rf "$unpacked"
+    mkdir "$unpacked"
+    trap 'rm -rf "$unpacked"' EXIT
+    tar -xpm --numeric-owner -C "$unpacked"
     for path; do
-        draft=${path%/}
-        draft=${draft%/*}/.quorate-draft
-        rm -rf "$draft"
-        if [ -d "$incoming$path" ]; then
+        entry=${path%/}
+        draft=${entry%/*}/.quorate-draft
+        remove "$draft"
+        if [ "$entry" != "$path" ]; then
             [ ! -d "$path" ] || continue
-            mkdir "$draft"
-            chown --reference="$incoming$path" "$draft"
-            chmod --reference="$incoming$path" "$draft"
+            enter_new "$draft"
+            mkdir ./new
+            chown --reference="$unpacked$path" ./new
+            chmod --reference="$unpacked$path" ./new
         else
-            if [ -e "$path" ] || [ -L "$path" ]; then
-                mkdir -p "$quarantine${path%/*}"
-                cp -aT --backup=numbered "$path" "$quarantine$path"
-                sync -f "$quarantine"
-            fi
-            cp -aT "$incoming$path" "$draft"
-            [ -L "$draft" ] || sync "$draft"
+            [ ! -e "$path" ] && [ ! -L "$path" ] || keep_copy "$path" "$copies"
+            enter_new "$draft"
+            cp -aT "$unpacked$path" ./new
+            [ -L ./new ] || sync ./new
         fi
+        cd /
         if [ "$path" = "$stopped/etcd.yaml" ]; then
             systemctl daemon-reload
             systemctl -q enable kubelet.service
             systemctl restart kubelet.service 8>&-
         fi
-        mv -T "$draft" "${path%/}"
-        sync "${draft%/*}/"
+        move "$draft/new" "$entry"
+        remove "$draft"
     done
 }

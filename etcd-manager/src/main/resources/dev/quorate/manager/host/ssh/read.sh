@@ -22,7 +22,7 @@ inspect() {
     # A failed disk must not look like a missing file.
     case $(stat -c %F "$record" 2>&1) in
         *'No such file or directory'*) ;;
-        *) content=$(read_file "$record" && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
+        *) content=$(read_start "$record" && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
     esac
     case $(stat -L -c %F "$data/member" 2>&1) in
         directory)
@@ -30,7 +30,7 @@ inspect() {
             for segment in "$data"/member/wal/*.wal; do :; done
             if [ -e "$segment" ]; then
                 found=PRESENT
-                dd if="$segment" iflag=nofollow,nonblock bs=256 count=1 status=none | encoded wal
+                read_start "$segment" 256 | encoded wal
             elif ls "$data/member/wal" 2>&1 >/dev/null | grep -qv 'No such file or directory'; then
                 found=UNREADABLE
             fi
@@ -65,6 +65,10 @@ binaries() {
     sha256sum "$1"/*/etcd* 2>/dev/null || true
 }
 
+as_etcd() {
+    setpriv --reuid="$user" --regid="$(id -g "$user")" --clear-groups --no-new-privs "$@"
+}
+
 # Runs the etcdutl at $1, and prints its last line if it fails. It only reads, so the member may be running.
 check_v2store() {
     output=$(as_etcd "$1" check v2store --data-dir "$data" 2>&1) || printf '%s\n' "${output:-no output}" | tail -n 1
@@ -73,8 +77,8 @@ check_v2store() {
 quarantined() {
     for directory in "$data"/quarantine-*; do
         [ -d "$directory" ] && [ ! -L "$directory" ] || continue
-        printf '%s %s ' "${directory##*/}" "$(du -sb "$directory" | cut -f 1)"
-        read_file "$directory/quorate.json" 2>/dev/null | base64 -w 0
+        printf '%s %s ' "${directory##*/}" "$(inside "$directory" du -sb . | cut -f 1)"
+        read_start "$directory/quorate.json" 2>/dev/null | base64 -w 0
         echo
     done
 }
@@ -93,8 +97,8 @@ reaches() {
     esac
 }
 
-# copy_data DIRECTORY. The exit code of tar is 1 if a running etcd has written to a file meanwhile.
+# copy_data DIRECTORY
 copy_data() {
-    enter "$1"
-    tar -c -I 'gzip -1' --exclude '*.tmp' . || [ $? = 1 ]
+    [ -d "$data/$1" ] || refuse "$data/$1 is missing"
+    pack_directory "$data/$1"
 }

@@ -40,7 +40,7 @@ other_files() {
 
 # version PROGRAM USER. Prints nothing for a script, which could start anything.
 version() {
-    [ -x "$1" ] || fail "$1 is not an executable file"
+    [ -x "$1" ] || refuse "$1 is not an executable file"
     [ "$(head -c 4 "$1" | tail -c 3)" != ELF ] ||
         setpriv --reuid "$(id -u "$2")" --regid "$(id -g "$2")" --clear-groups "$1" --version
 }

@@ -1,0 +1,224 @@
+# Stages, swaps and quarantines etcd's data for all host scripts. HostScript.java puts this file before each of them.
+#
+# The scripts run as root, and etcd's account can replace anything in its directories with a link at any time. A check
+# of a path says nothing about its next use. So every function here first makes a directory the working directory,
+# which no rename can redirect, and then uses its direct entries with commands that follow no link. Trees are built in
+# a new directory that only root can enter. All paths are absolute, and a NAME is an entry of the working directory.
+
+refuse() {
+    printf '%s\n' "$1" >&2
+    exit 1
+}
+
+is_root() {
+    [ "$(id -u)" = 0 ]
+}
+
+# enter DIRECTORY. Changes the working directory one component at a time. Root follows a link only if no other account
+# can write to any directory above the link.
+enter() {
+    local rest="$1/" shared='' links=0 name expected found
+    cd /
+    while [ -n "$rest" ]; do
+        name=${rest%%/*} rest=${rest#*/}
+        [ -n "$name" ] || continue
+        if [ -L "./$name" ]; then
+            if [ -n "$shared" ] && is_root; then
+                refuse "$PWD/$name is a symbolic link that an account other than root could have planted"
+            fi
+            [ $((links += 1)) -le 40 ] || refuse "$1: Too many levels of symbolic links"
+            rest=$(readlink "./$name")/$rest
+            case $rest in /*) cd / ;; esac
+            continue
+        fi
+        [ -z "$shared" ] || expected=$(stat -c %d:%i "./$name") || exit 1
+        cd -P "./$name" && found=$(stat -c '%d:%i %u %A' .) || exit 1
+        [ -z "$shared" ] || [ "${found%% *}" = "$expected" ] || refuse "$1 was replaced by another account"
+        case ${found#* } in '0 d'????-??-?) ;; *) shared=yes ;; esac
+    done
+}
+
+# inside DIRECTORY COMMAND...
+inside() (
+    enter "$1"
+    shift
+    "$@"
+)
+
+# enter_new DIRECTORY. Creates and enters a directory that no other account can enter.
+enter_new() {
+    # Unlike a umask, the mode also limits a default ACL.
+    inside "${1%/*}" mkdir -m 0700 "./${1##*/}" || exit 1
+    enter "$1"
+    is_root || return 0
+    [ -n "$(find . -maxdepth 0 -uid 0 -empty ! -perm /077)" ] || refuse "$1 was replaced by another account"
+}
+
+# make_directory DIRECTORY MODE [OWNER]. Leaves an existing directory as it is.
+make_directory() (
+    [ ! -d "$1/" ] || return 0
+    make_parent "$1"
+    enter_new "$1"
+    chmod "$2" .
+    [ -z "${3-}" ] || chown "$3" .
+    sync . ..
+)
+
+make_parent() (
+    parent=${1%/*}
+    [ ! -d "$parent/" ] || return 0
+    make_parent "$parent"
+    enter "${parent%/*}"
+    mkdir -m 0755 "./${parent##*/}"
+    sync .
+)
+
+owner_of() {
+    inside "$1" stat -c %u:%g .
+}
+
+# move SOURCE TARGET. Renames durably. Both must be on one file system, because a copy could follow links.
+move() (
+    enter "${1%/*}"
+    exec 6<.
+    enter "${2%/*}"
+    mv -fT "/proc/self/fd/6/${1##*/}" "./${2##*/}"
+    sync . /proc/self/fd/6/
+)
+
+# remove PATH... Deletes those that exist, with their contents.
+remove() {
+    local path
+    for path; do
+        [ -e "$path" ] || [ -L "$path" ] || continue
+        inside "${path%/*}" rm -rf --one-file-system "./${path##*/}"
+    done
+}
+
+# read_start FILE [BYTES]. Prints the start of a file, by default enough for a record.
+read_start() {
+    inside "${1%/*}" dd if="./${1##*/}" iflag=nofollow,nonblock,count_bytes bs=64K count="${2:-5000}" status=none
+}
+
+# read_mark FILE. Prints a word that Quorate has left in a member directory, or a hyphen.
+read_mark() {
+    local word=''
+    [ ! -e "$1" ] || word=$(read_start "$1" 200 2>/dev/null | tr -cd 'a-z0-9-')
+    echo "${word:--}"
+}
+
+# write_mark FILE WORD
+write_mark() (
+    enter "${1%/*}"
+    name=./${1##*/}
+    umask 022
+    rm -f "$name.partial"
+    echo "$2" | dd of="$name.partial" conv=excl,fsync status=none
+    mv -fT "$name.partial" "$name"
+    sync .
+)
+
+# take_lock FILE SECONDS. Locks a file on descriptor 9, or returns 1. A shell cannot open a file without following a
+# link, so this opens it only for reading, and then checks what it has opened.
+take_lock() {
+    local name="./${1##*/}"
+    enter "${1%/*}"
+    [ -f "$name" ] && [ ! -L "$name" ] || refuse "$1 is a symbolic link or a special file"
+    exec 9<"$name"
+    [ "$(stat -c %d:%i "$name")" = "$(stat -L -c %d:%i /proc/self/fd/9)" ] || refuse "$1 was replaced by another account"
+    cd /
+    flock -w "$2" 9
+}
+
+# is_unused DATA_DIRECTORY SECONDS. A running etcd locks its database.
+is_unused() {
+    [ -e "$1/member/snap/db" ] || return 0
+    take_lock "$1/member/snap/db" "$2" || return 1
+    exec 9<&-
+}
+
+# unpack DIRECTORY CHECKSUMS. Unpacks standard input into a new directory, and stays there. Returns 1 on a mismatch.
+unpack() {
+    enter_new "$1"
+    tar -xz --no-same-owner || exit
+    printf %s "$2" | sha256sum --status -c
+}
+
+# hand_over OWNER MODE. Makes the unpacked files durable, and gives them to etcd's account, if OWNER is not empty. The
+# working directory remains closed to that account.
+hand_over() {
+    chmod -R "$2" ./*
+    [ -z "$1" ] || chown -R "$1" ./*
+    find . -exec sync {} +
+}
+
+# stage_member STAGED STAGED_LOG OWNER MODE INCARNATION CHECKSUMS. Unpacks a member directory from standard input, and
+# marks it. STAGED appears last. STAGED_LOG is empty unless etcd has a separate log directory.
+stage_member() (
+    unpack "$1.partial" "$6" || refuse "the uploaded files do not match their SHA-256 digests"
+    echo "$5" >member/quorate-incarnation
+    hand_over "$3" "$4"
+    [ -z "$2" ] || stage_log "$2"
+    # etcd's start script may have to read or change everything on its volume.
+    chmod "$4" .
+    [ -z "$3" ] || chown "$3" .
+    move "$1.partial" "$1"
+)
+
+# The log may be copied to another disk, which is safe only between two closed directories.
+stage_log() (
+    exec 6<member
+    enter_new "$1.partial"
+    mv -T /proc/self/fd/6/wal wal
+    find . /proc/self/fd/6/ -exec sync {} +
+    move "$1.partial/wal" "$1"
+    remove "$1.partial"
+)
+
+# discard_members DIRECTORY. Deletes staged data. A partly deleted directory must not count as staged.
+discard_members() {
+    local staged
+    remove "$1"/quorate-staged-*.partial
+    for staged in "$1"/quorate-staged-*; do
+        [ ! -e "$staged" ] || move "$staged" "$staged.partial"
+    done
+    remove "$1"/quorate-staged-*
+}
+
+# quarantine_as PATH TARGET MODE. Moves PATH, if it exists. MODE is for a new directory above TARGET.
+quarantine_as() {
+    [ -e "$1" ] || return 0
+    make_directory "${2%/*}" "$3"
+    move "$1" "$2"
+}
+
+# install_member STAGED DATA_DIRECTORY [STAGED_LOG LOG]. The member directory is last, because its mark says that the
+# swap is complete.
+install_member() {
+    [ ! -d "${3-}" ] || move "$3" "$4"
+    move "$1/member" "$2/member"
+    inside "${1%/*}" rmdir "./${1##*/}"
+}
+
+# pack_directory DIRECTORY. Prints a compressed archive, which is empty if there is no directory.
+pack_directory() {
+    if [ -d "$1" ]; then inside "$1" pack_entries .; else pack_entries -T /dev/null; fi
+}
+
+# pack_member MEMBER LOG. The log is last, because etcd does not start on a database that is ahead of it.
+pack_member() (
+    member=$1 log=$2
+    set -- -T /dev/null
+    [ ! -d "$member/snap" ] || set -- snap
+    if [ -d "$log" ]; then
+        enter "$log"
+        exec 6<.
+        set -- "$@" -C /proc/self/fd/6/ .
+    fi
+    inside "$member" pack_entries --transform 's,^\.,wal,' "$@"
+)
+
+# tar follows no link, and exits with 1 if a running etcd changes a file.
+pack_entries() {
+    tar -c -I 'gzip -1' --exclude '*.tmp' "$@" || [ $? = 1 ]
+}
