@@ -114,6 +114,7 @@ class StatefulSetRestoreIT {
         etcd.etcdctl("del", "--prefix", "writer/");
         release.awaitArchived(etcd.revision());
         etcd.etcdctl("put", "last", "write");
+        plantPodWithTheLabelOfAJob(etcd);
 
         // The restore waits for this pod to disappear.
         kubectl(
@@ -401,6 +402,26 @@ class StatefulSetRestoreIT {
         return kubernetes
                 .workstation()
                 .succeed("kubectl -n %s %s".formatted(etcd.namespace(), arguments));
+    }
+
+    /// The pod is listed before the Job's own, and has no volume, so a restore that used it would
+    /// fail.
+    private static void plantPodWithTheLabelOfAJob(EtcdStatefulSet etcd) {
+        kubectl(
+                etcd,
+                """
+                create -f - <<END
+                apiVersion: v1
+                kind: Pod
+                metadata: {name: a-foreign-pod, labels: {job-name: quorate-restore-etcd-0}}
+                spec:
+                  terminationGracePeriodSeconds: 0
+                  securityContext: {runAsNonRoot: true, runAsUser: 1001, seccompProfile: {type: RuntimeDefault}}
+                  containers: [{name: volume, image: "%s", command: [sleep, 1h],
+                    securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]
+                END
+                """
+                        .formatted(kubernetes.image()));
     }
 
     private static String clusterId(EtcdStatefulSet etcd) throws Exception {

@@ -54,6 +54,9 @@ final class VolumeJobs {
     private final String script;
     private final Set<String> created = ConcurrentHashMap.newKeySet();
 
+    /// The UIDs of the Jobs that this command has created, which admission may have changed.
+    private final Set<String> createdUids = ConcurrentHashMap.newKeySet();
+
     VolumeJobs(StatefulSetApi api) throws IOException {
         this.api = api;
         this.image =
@@ -186,17 +189,20 @@ final class VolumeJobs {
         var deadline = Deadline.after(START_MAX);
         try (var _ = Waiting.on("the pod of Job " + job)) {
             while (true) {
+                var own = ownJob(pod, job);
                 var found =
                         api.list("pods", "?labelSelector=job-name%3D" + job).stream()
+                                .filter(it -> own.isPresent() && JobOwnership.owns(own.get(), it))
                                 .filter(it ->
                                         !it.path("metadata").has("deletionTimestamp")
                                                 && it.at("/status/phase")
                                                         .asString("")
                                                         .matches("Pending|Running"))
                                 .findFirst();
-                if (found.isEmpty()) {
+                if (own.isEmpty()) {
                     create(pod, job);
-                } else if (found.get().at("/status/phase").asString("").equals("Running")) {
+                } else if (found.isPresent()
+                        && found.get().at("/status/phase").asString("").equals("Running")) {
                     return StatefulSetApi.name(found.get());
                 }
                 var waiting =
@@ -223,16 +229,34 @@ final class VolumeJobs {
         }
     }
 
+    /// Returns the Job for a pod's volumes, if it exists.
+    ///
+    /// @throws OperatorException if another Job has its name
+    private Optional<JsonNode> ownJob(EtcdPod pod, String name) throws InterruptedException {
+        var found = api.get("jobs", name);
+        if (found.isPresent()
+                && !createdUids.contains(JobOwnership.uid(found.get()))
+                && !JobOwnership.matches(found.get(), job(pod, name, Optional.empty()))) {
+            throw api.refusal(
+                    "Job %s already exists, and is not the Job that Quorate would create"
+                            .formatted(name),
+                    api.kubectl(
+                                    "get job %s --show-managed-fields -o yaml  # names its creator\n"
+                                            .formatted(name))
+                            + api.kubectl(
+                                    "delete job %s  # unless another restore is running"
+                                            .formatted(name)));
+        }
+        return found;
+    }
+
     private void create(EtcdPod pod, String name) throws InterruptedException {
-        if (api.get("jobs", name).isEmpty()) {
-            var node =
-                    api.get("pods", pod.name())
-                            .flatMap(it -> it.at("/spec/nodeName").stringValueOpt());
-            created.add(name);
-            var response = api.client().send("POST", api.path("jobs", ""), job(pod, name, node));
-            if (!response.alreadyExists()) {
-                api.require(response);
-            }
+        var node =
+                api.get("pods", pod.name()).flatMap(it -> it.at("/spec/nodeName").stringValueOpt());
+        created.add(name);
+        var response = api.client().send("POST", api.path("jobs", ""), job(pod, name, node));
+        if (!response.alreadyExists()) {
+            createdUids.add(JobOwnership.uid(api.require(response)));
         }
     }
 
@@ -306,14 +330,18 @@ final class VolumeJobs {
                         .put("name", "claim" + claims.indexOf(claim))
                         .putObject("persistentVolumeClaim")
                         .put("claimName", claim));
-        pod.mounts()
-                .forEach(mount ->
-                        container
-                                .withArray("/volumeMounts")
-                                .addObject()
-                                .put("name", "claim" + claims.indexOf(mount.claim()))
-                                .put("mountPath", mount.path().toString())
-                                .put("subPath", mount.subPath()));
+        for (var mount : pod.mounts()) {
+            var entry =
+                    container
+                            .withArray("/volumeMounts")
+                            .addObject()
+                            .put("name", "claim" + claims.indexOf(mount.claim()))
+                            .put("mountPath", mount.path().toString());
+            // The API server drops an empty value, and the stored Job must equal this one.
+            if (!mount.subPath().isEmpty()) {
+                entry.put("subPath", mount.subPath());
+            }
+        }
         return job;
     }
 
