@@ -112,7 +112,8 @@ public final class VerifyingKey {
     }
 
     /// Leaves out the fingerprint, so that no message shows that of an unverified key by accident.
-@Override
-public String toString() { return "VerifyingKey";
+    @Override
+    public String toString() {
+        return "VerifyingKey";
     }
 }

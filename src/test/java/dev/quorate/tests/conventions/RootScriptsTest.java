@@ -44,8 +44,9 @@ class RootScriptsTest {
 
     private static final Pattern FILE_ACCESS =
             Pattern.compile(
-                    "(?<![\\w-])(cat|cd|chgrp|chmod|chown|cp|dd|flock|head|install|ln|mkdir|mv|rm|rmdir|tail|tar|tee|touch|truncate)"
-                        + " [^|;&)]*|[<>]\"[^\"]*\"");
+                    "(?<![\\w-])(cat|cd|chgrp|chmod|chown|cp|dd|flock|head|install|ln|mkdir|mv|rm|rmdir|sed"
+                        + " -i|tail|tar|tee|touch|truncate) [^|;&)]*|[<>]\"[^\"]*\"|>\\$\\S+|find"
+                        + " [^|;&]* -(delete|exec)");
     private static final Pattern VARIABLE = Pattern.compile("\\$\\{?(\\w+|@)");
 
     private static Stream<Path> mainFiles(String suffix) {
@@ -102,6 +103,9 @@ class RootScriptsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
+                "sed -i s/a/b/ \"$data/x\"",
+                "find \"$data/\" -delete",
+                "echo >$data/x",
                 "chown etcd \"$directory\"",
                 "echo >\"${data}/mark\"",
                 "[ -L \"$1\" ] || mv \"$1\" x"

@@ -150,8 +150,15 @@ class UnreliableBoundariesIT {
                         "cold storage",
                         "--prefix 'etcd/cold/'",
                         "restore-object --bucket backups");
-        NEW_MACHINE.start(("cluster adopt cold --yes " + String.join(" ", etcd.adoptFlags()) + elsewhere).split(" ")).await().expectRefusal(11, "cold storage");
-long revision = put();
+        NEW_MACHINE
+                .start(
+                        ("cluster adopt cold --yes "
+                                        + String.join(" ", etcd.adoptFlags())
+                                        + elsewhere)
+                                .split(" "))
+                .await()
+                .expectRefusal(11, "cold storage");
+        long revision = put();
 
         run(OWNER, "backup now").expect(0);
 

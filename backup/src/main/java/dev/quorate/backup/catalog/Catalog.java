@@ -1,11 +1,11 @@
 package dev.quorate.backup.catalog;
 
-import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.VerifyingKey;
 
@@ -58,12 +58,14 @@ public record Catalog(
     }
 
     /// Returns whether the store did not return a record whose name says that a backup is corrupt.
-public boolean hasUnreadCorruption(Backup backup) {
-var prefix = new RepositoryLayout(cluster).verifications(backup.lineage(), backup.id()) + VerificationLevel.CORRUPT.text();
-return unread.keys().stream().anyMatch(key -> key.text().startsWith(prefix));
-}
+    public boolean hasUnreadCorruption(Backup backup) {
+        var prefix =
+                new RepositoryLayout(cluster).verifications(backup.lineage(), backup.id())
+                        + VerificationLevel.CORRUPT.text();
+        return unread.keys().stream().anyMatch(key -> key.text().startsWith(prefix));
+    }
 
-/// Returns the catalog as if every manifest still had its data object.
+    /// Returns the catalog as if every manifest still had its data object.
     public Catalog assumingComplete() {
         return new Catalog(
                 cluster,

@@ -265,7 +265,8 @@ public final class ChangeLog {
     /// whole object.
     ///
     /// @param file a temporary file that this method creates and deletes
-    /// @return empty if the segment is corrupt or unreadable, which verification reports, or if the disk has no room for it
+    /// @return empty if the segment is corrupt or unreadable, which verification reports, or if the
+    ///   disk has no room for it
     public Optional<ChainHash> beforeLast(Entry entry, Path file) throws IOException {
         var encryption = entry.segment().encryption();
         if (encryption.isPresent()) {
@@ -273,9 +274,13 @@ public final class ChangeLog {
         }
         try {
             return Optional.of(fetcher.fetch(entry, file).beforeLast());
-        } catch (SegmentException | UnreadableException _) { return Optional.empty(); } catch (OperatorException failed) {
-if (failed.code() != ErrorCode.SCRATCH_SPACE) { throw failed; }
-return Optional.empty();
+        } catch (SegmentException | UnreadableException _) {
+            return Optional.empty();
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.SCRATCH_SPACE) {
+                throw failed;
+            }
+            return Optional.empty();
         } finally {
             Files.deleteIfExists(file);
         }

@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.DocumentException;
@@ -87,6 +88,35 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
     /// Returns the versions of all nodes, oldest first. Objects that are unreadable, invalid,
     /// misplaced or not signed by the trusted key are left out.
     public List<Version> versions(VerifyingKey trusted) throws IOException {
+        return list(trusted).versions();
+    }
+
+    /// The versions of all nodes, oldest first, and those that the store did not return.
+    public record Listing(RepositoryLayout layout, List<Version> versions, UnreadObjects unread) {
+        /// @param until empty for the newest version
+        /// @throws OperatorException if the node's last version until then was not read, so that
+        ///   another would take its place
+        public void requireRead(String node, Optional<Instant> until) {
+            var folder = layout.controlPlaneFiles() + node + "/";
+            var last =
+                    Stream.concat(versions.stream().map(Version::key), unread.keys().stream())
+                            .filter(key -> key.text().startsWith(folder))
+                            .filter(key ->
+                                    until.isEmpty()
+                                            || key.compareTo(
+                                                            layout.controlPlaneFiles(
+                                                                    node, until.get()))
+                                                    <= 0)
+                            .max(Comparator.naturalOrder());
+            if (last.filter(unread.keys()::contains).isPresent()) {
+                throw unread.error("cannot rebuild node " + node);
+            }
+        }
+    }
+
+    /// Like [#versions], for a caller that must not miss a version.
+    public Listing list(VerifyingKey trusted) throws IOException {
+        var unread = new UnreadObjects.Collector();
         var versions = new ArrayList<Version>();
         try (var listed = store.list(layout.controlPlaneFiles())) {
             for (var object : (Iterable<StoredObject>) listed::iterator) {
@@ -96,14 +126,16 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
                     if (version.key().equals(object.key())) {
                         versions.add(version);
                     }
-                } catch (NoSuchFileException | UnreadableException | DocumentException _) {
+                } catch (UnreadableException failure) {
+                    unread.add(failure);
+                } catch (NoSuchFileException | DocumentException _) {
                     // Verification reports it. If it was a node's newest, the files are saved
                     // again.
                 }
             }
         }
         versions.sort(Comparator.comparing(Version::savedAt));
-        return versions;
+        return new Listing(layout, versions, unread.result());
     }
 
     /// Returns the last version of a node.

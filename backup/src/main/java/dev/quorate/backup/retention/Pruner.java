@@ -125,7 +125,9 @@ public final class Pruner {
         var own =
                 catalog.backups().stream()
                         .filter(backup -> backup.signatureStatus().isSignedBy(key.verifyingKey()))
-                        .collect(Collectors.toMap(backup -> candidate(backup, catalog), Function.identity()));
+                        .collect(
+                                Collectors.toMap(
+                                        backup -> candidate(backup, catalog), Function.identity()));
         var backupPlan = policy.plan(own.keySet(), now).upTo(cutoff);
         var start = policy.windowStart(own.keySet(), now);
         var logPlan =
@@ -194,7 +196,8 @@ public final class Pruner {
                     backup.id(), backup.lineage(), VerificationState.IMPORTED, backup.held());
         }
         var state =
-                !backup.level().verified() || catalog.hasUnreadCorruption(backup) ? VerificationState.UNVERIFIED
+                !backup.level().verified() || catalog.hasUnreadCorruption(backup)
+                        ? VerificationState.UNVERIFIED
                         : backup.manifest().suspect()
                                 ? VerificationState.SUSPECT
                                 : VerificationState.VERIFIED;
@@ -358,7 +361,8 @@ public final class Pruner {
             throws IOException {
         try {
             return log.inspect(entry, directory).map(damage -> entry.key() + " " + damage);
-        } catch (OperatorException failure) { return whyUnchecked(failure);
+        } catch (OperatorException failure) {
+            return whyUnchecked(failure);
         }
     }
 
@@ -368,17 +372,21 @@ public final class Pruner {
             return backups.inspect(
                             base, VerificationLevel.CHECKSUM, directory, TransferListener.none())
                     .map(BackupCorruption::text);
-        } catch (OperatorException failure) { return whyUnchecked(failure);
+        } catch (OperatorException failure) {
+            return whyUnchecked(failure);
         }
     }
 
-    /// Only the thinning waits for a thaw or for scratch space. The rest of the prune may free that space.
-private static Optional<String> whyUnchecked(OperatorException failure) {
-if (failure instanceof UnreadableException || failure.code() == ErrorCode.SCRATCH_SPACE) { return Optional.of(failure.problem()); }
-throw failure;
-}
+    /// Only the thinning waits for a thaw or for scratch space. The rest of the prune may free that
+    /// space.
+    private static Optional<String> whyUnchecked(OperatorException failure) {
+        if (failure instanceof UnreadableException || failure.code() == ErrorCode.SCRATCH_SPACE) {
+            return Optional.of(failure.problem());
+        }
+        throw failure;
+    }
 
-/// Compares every snapshot, because a match says nothing about the earlier ones: a wrong value
+    /// Compares every snapshot, because a match says nothing about the earlier ones: a wrong value
     /// leaves the hash once it is overwritten and compacted.
     ///
     /// @return the first snapshot that does not match, and all later ones. A restore of their

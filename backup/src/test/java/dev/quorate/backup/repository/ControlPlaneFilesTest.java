@@ -92,6 +92,21 @@ public class ControlPlaneFilesTest {
     }
 
     @Test
+    void noOtherVersionTakesThePlaceOfAnUnreadableOne() throws Exception {
+        for (int second = 10; second <= 30; second += 10) {
+            save("h1", "v" + second, second);
+        }
+        var shown = FaultyObjectStore.unreadable(saved.store(), versions().get(1).key().text(), 0);
+
+        var listing = new ControlPlaneFiles(shown, saved.layout()).list(KEY.verifyingKey());
+
+        listing.requireRead("h1", Optional.empty());
+        listing.requireRead("h1", Optional.of(Instant.ofEpochSecond(15)));
+        assertThatThrownBy(() -> listing.requireRead("h1", Optional.of(Instant.ofEpochSecond(25))))
+                .hasMessageStartingWith("cannot rebuild node h1: cannot read");
+    }
+
+    @Test
     void aPointNeedsTheVersionsAroundIt() throws Exception {
         save("former", "a", 1);
         for (int second = 10; second <= 40; second += 10) {

@@ -1,16 +1,14 @@
 package dev.quorate.backup.repository;
 
-import dev.quorate.backup.catalog.RepositoryLayout;
-import dev.quorate.backup.retention.RetentionPolicy;
-import dev.quorate.backup.retention.Pruner;
-import java.time.InstantSource;
-import java.time.Duration;
-import dev.quorate.backup.format.VerificationLevel;
-import dev.quorate.backup.catalog.VerificationRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.retention.Pruner;
+import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -30,7 +28,9 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -169,20 +169,36 @@ class UnreadableObjectsTest {
     }
 
     @Test
-void backupWithAnUnreadRecordOfCorruptionDisplacesNoOther() throws Exception {
-var newest = stored.history.snapshots.getLast();
-var now = stored.history.now().plusSeconds(60);
-var record = new VerificationRecord(newest.id(), newest.lineage(), newest.stored(), VerificationLevel.CORRUPT, Optional.of("checksum mismatch"), "test", now);
-stored.withoutIndex(stored.store).record(record, stored.key);
-var name = new RepositoryLayout(GoldenBackup.CLUSTER).verification(record);
-var repository = stored.withoutIndex(refusing(stored.store, List.of(name), ErrorCode.STORE_DENIED));
+    void backupWithAnUnreadRecordOfCorruptionDisplacesNoOther() throws Exception {
+        var newest = stored.history.snapshots.getLast();
+        var now = stored.history.now().plusSeconds(60);
+        var record =
+                new VerificationRecord(
+                        newest.id(),
+                        newest.lineage(),
+                        newest.stored(),
+                        VerificationLevel.CORRUPT,
+                        Optional.of("checksum mismatch"),
+                        "test",
+                        now);
+        stored.withoutIndex(stored.store).record(record, stored.key);
+        var name = new RepositoryLayout(GoldenBackup.CLUSTER).verification(record);
+        var repository =
+                stored.withoutIndex(refusing(stored.store, List.of(name), ErrorCode.STORE_DENIED));
 
-var plan = new Pruner(repository, repository.log(stored.key.verifyingKey()), stored.key, new RetentionPolicy(1, Duration.ZERO), InstantSource.fixed(now)).plan();
+        var plan =
+                new Pruner(
+                                repository,
+                                repository.log(stored.key.verifyingKey()),
+                                stored.key,
+                                new RetentionPolicy(1, Duration.ZERO),
+                                InstantSource.fixed(now))
+                        .plan();
 
-assertThat(plan.expired()).isNotEmpty().doesNotContain(stored.history.snapshots.get(4));
-}
+        assertThat(plan.expired()).isNotEmpty().doesNotContain(stored.history.snapshots.get(4));
+    }
 
-/// Ransomware encrypts the objects in place, with a key that the store does not keep.
+    /// Ransomware encrypts the objects in place, with a key that the store does not keep.
     @Test
     void objectThatWasOverwrittenAndIsUnreadableIsLost() throws Exception {
         var victims = List.of(stored.objects.get("manifest"), stored.objects.get("segment"));

@@ -6,9 +6,12 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.repository.ControlPlaneFiles;
+import dev.quorate.backup.repository.ControlPlaneFiles.Listing;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.io.DurableFiles;
@@ -49,11 +52,12 @@ public final class ControlPlaneRebuild {
     private final Map<KubeadmNode, Change> changes = new LinkedHashMap<>();
     private final List<String> renewals = new ArrayList<>();
     private final List<String> written = new ArrayList<>();
-    private @Nullable List<Version> versions;
+    private final Optional<Instant> filesAt;
+    private @Nullable Listing listing;
 
     /// Lists the saved versions, oldest first.
     public interface Catalog {
-        List<Version> versions() throws IOException;
+        Listing list() throws IOException;
     }
 
     /// @param found what the plan has seen at the paths of `files`
@@ -72,29 +76,43 @@ public final class ControlPlaneRebuild {
         this.identities = identities;
         this.review = new FileReview(choice, identities);
         this.now = now;
+        this.filesAt = choice.at();
         this.quarantine = "/etc/kubernetes/quarantine-" + BackupId.stamp(now);
     }
 
     /// An unreachable store must not prevent a restore from the nodes' own data.
-    private synchronized List<Version> versions() {
-        if (versions == null) {
+    private synchronized Listing listing() {
+        if (listing == null) {
             try {
-                versions = catalog.versions();
+                listing = catalog.list();
+                if (listing.unread().any()) {
+                    progress.warning(
+                            "some saved control plane files, and any retired encryption keys in"
+                                    + " them, are left out: "
+                                    + listing.unread().text());
+                }
             } catch (OperatorException | IOException failed) {
                 progress.warning(
                         "cannot list the saved control plane files: " + failed.getMessage());
-                versions = List.of();
+                listing =
+                        new Listing(
+                                new RepositoryLayout(cluster.name()),
+                                List.of(),
+                                UnreadObjects.NONE);
             }
         }
-        return versions;
+        return listing;
     }
 
     private List<Version> versionsOf(String node) {
-        return versions().stream().filter(version -> version.node().equals(node)).toList();
+        return listing().versions().stream()
+                .filter(version -> version.node().equals(node))
+                .toList();
     }
 
     /// Returns the selected files of a node, with the control plane's manifests as stopped.
     Optional<NodeFiles> saved(HostSpec host) throws IOException {
+        listing().requireRead(host.name(), filesAt);
         var saved = versionsOf(host.name());
         if (saved.isEmpty()) {
             return Optional.empty();
@@ -133,6 +151,10 @@ public final class ControlPlaneRebuild {
         var wanted = new TreeMap<>(node.empty() ? files.entries() : Map.of());
         if (node.empty()) {
             requireHostname(node, files);
+            if (point.isPresent() && filesAt.orElse(Instant.MAX).isAfter(point.get())) {
+                // The review compares the files with this version.
+                listing().requireRead(node.name(), point);
+            }
             var version = review.select(versionsOf(node.name()));
             notes.add(
                     "Node %s has no control plane. It gets the %s that were saved at %s."
@@ -234,7 +256,7 @@ public final class ControlPlaneRebuild {
             throws IOException {
         var configs = new ArrayList<String>();
         var hosts = cluster.spec().accessibleHosts().stream().map(HostSpec::name).toList();
-        for (var version : ControlPlaneFiles.neededAt(versions(), hosts, point)) {
+        for (var version : ControlPlaneFiles.neededAt(listing().versions(), hosts, point)) {
             if (version.opensWith(identities)) {
                 configs.addAll(version.open(identities).encryptionConfigs());
             } else if (encrypted && version.savedAt().isAfter(point)) {

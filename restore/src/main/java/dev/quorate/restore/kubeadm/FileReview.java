@@ -98,7 +98,7 @@ public final class FileReview {
             before = Optional.empty();
             if (baseline.opensWith(identities)) {
                 before = Optional.of(baseline.open(identities));
-                alternatives.add(baseline.savedAt());
+                atPoint.ifPresent(version -> alternatives.add(version.savedAt()));
             }
         }
         for (var file : files.entries().entrySet()) {

@@ -29,7 +29,8 @@ import java.util.function.BinaryOperator;
 final class TimeEvidence {
     private final List<Entry> segments;
     private final LogSearch log;
-    private final Instant time;private final Instant now;
+    private final Instant time;
+    private final Instant now;
 
     /// The revisions that the cluster had reached when snapshots began, with those times.
     private final NavigableMap<Long, Instant> snapshots = new TreeMap<>();
@@ -40,12 +41,13 @@ final class TimeEvidence {
     private TimeEvidence(List<Entry> segments, LogSearch log, Instant time, Instant now) {
         this.segments = segments;
         this.log = log;
-        this.time = time;this.now = now;
+        this.time = time;
+        this.now = now;
     }
 
     /// Reads the segments whose times enclose the given one.
-///
-/// @param now no revision can be later than this
+    ///
+    /// @param now no revision can be later than this
     static TimeEvidence read(
             RestorableCatalog catalog, LineageId lineage, LogSearch log, Instant time, Instant now)
             throws IOException {
@@ -122,10 +124,15 @@ final class TimeEvidence {
                 .orElse(0);
     }
 
-    /// Skips times that are certainly wrong, because both a later revision and the present contradict them.
-private Optional<RevisionTime> firstLater() {
-long received = lastReceived();
-return known.values().stream().filter(this::isLater).filter(later -> later.revision() > received || !runsBackward(later.notBefore(), now)).findFirst();
+    /// Skips times that are certainly wrong, because both a later revision and the present
+    /// contradict them.
+    private Optional<RevisionTime> firstLater() {
+        long received = lastReceived();
+        return known.values().stream()
+                .filter(this::isLater)
+                .filter(later ->
+                        later.revision() > received || !runsBackward(later.notBefore(), now))
+                .findFirst();
     }
 
     /// Returns the highest revision that the cluster had certainly reached, or 0.
@@ -175,7 +182,7 @@ return known.values().stream().filter(this::isLater).filter(later -> later.revis
 
     /// Returns the candidates if a later revision contradicts the first that is recorded as later
     /// than the time.
-    
+
     Optional<Candidates> candidates() throws IOException {
         if (firstLater().isEmpty()) {
             return Optional.empty();

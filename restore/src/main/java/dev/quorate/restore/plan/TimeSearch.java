@@ -56,7 +56,13 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
 
     private Answer at(LineageId lineage, Instant time, Optional<LiveRevision> asked)
             throws IOException {
-        var evidence = TimeEvidence.read(catalog, lineage, log, time, live.map(LiveRevision::at).orElseGet(Instant::now));
+        var evidence =
+                TimeEvidence.read(
+                        catalog,
+                        lineage,
+                        log,
+                        time,
+                        live.map(LiveRevision::at).orElseGet(Instant::now));
         var candidates = evidence.candidates();
         if (candidates.isPresent()) {
             return new Ambiguous(lineage, candidates.get());

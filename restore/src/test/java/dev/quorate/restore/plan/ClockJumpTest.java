@@ -103,7 +103,9 @@ class ClockJumpTest {
     @Test
     void showsTheCandidatesForEveryTargetWithATime() throws Exception {
         stored.wrongClock(29, 32, TWO_HOURS, false);
-        stored.deletes(30, "key-12"); stored.archived(); var resolver = stored.resolver(Optional.empty());
+        stored.deletes(30, "key-12");
+        stored.archived();
+        var resolver = stored.resolver(Optional.empty());
         var deletion =
                 new RestoreTarget.BeforeDelete(
                         "key-12".getBytes(StandardCharsets.UTF_8), Optional.of(justAfter(55)));
@@ -125,10 +127,10 @@ class ClockJumpTest {
         assertThat(point.warnings().getFirst()).startsWith("The recorded times run backward");
     }
 
-@Test
-void ignoresContradictedTimesThatAreStillInTheFuture() throws Exception {
-stored.wrongClock(20, 22, Duration.ofDays(365), false);
+    @Test
+    void ignoresContradictedTimesThatAreStillInTheFuture() throws Exception {
+        stored.wrongClock(20, 22, Duration.ofDays(365), false);
 
-assertThat(resolver().resolve(justAfter(55)).orThrow().revision()).isEqualTo(55);
-}
+        assertThat(resolver().resolve(justAfter(55)).orThrow().revision()).isEqualTo(55);
+    }
 }

@@ -44,8 +44,8 @@ record Takeover(
                                         + " cluster adopt printed as \"Signing key\""));
     }
 
-    /// @throws OperatorException if the key was replaced before, the store does not return the earlier settings, or the cluster must be recovered
-    ///   from its escrow
+    /// @throws OperatorException if the key was replaced before, the store does not return the
+    ///   earlier settings, or the cluster must be recovered from its escrow
     static Takeover of(BackupRepository repository, VerifyingKey earlier, SpecReader reader)
             throws IOException {
         var replaced = repository.successions().replacement(earlier);
@@ -57,10 +57,10 @@ record Takeover(
                             + replaced.get().undo());
         }
         // Without the earlier settings, the new manager would prune by the default retention.
-var _ = repository.untrustedClusterManifest(earlier);
-var lineages = repository.lineages(earlier);
-lineages.unread().requireNone("cannot continue the backups");
-var spec =
+        var _ = repository.untrustedClusterManifest(earlier);
+        var lineages = repository.lineages(earlier);
+        lineages.unread().requireNone("cannot continue the backups");
+        var spec =
                 repository
                                         .spec(earlier)
                                         .map(text -> reader.readStored("cluster.json", text))
@@ -78,8 +78,7 @@ var spec =
         }
         return new Takeover(
                 earlier,
-                lineages.manifests().stream()
-                        .max(Comparator.comparing(LineageManifest::openedAt)),
+                lineages.manifests().stream().max(Comparator.comparing(LineageManifest::openedAt)),
                 spec,
                 repository
                         .trusting(earlier)

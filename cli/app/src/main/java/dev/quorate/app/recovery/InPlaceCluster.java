@@ -89,7 +89,7 @@ record InPlaceCluster(
                         try (var scope = options.openBackups(app, cluster.name())) {
                             return scope.repository()
                                     .controlPlaneFiles()
-                                    .versions(scope.requireSigner());
+                                    .list(scope.requireSigner());
                         }
                     };
             var rebuild =

@@ -169,6 +169,10 @@ stage_member() (
 stage_log() (
     exec 6<member
     enter_new "$1.partial"
+    # The new log takes 64 MB, and the etcd that still runs there exits if it cannot allocate as much again.
+    if [ "$(stat -c %d .)" != "$(stat -c %d /proc/self/fd/6/)" ] && [ $(($(stat -f -c '%a * %S' .))) -lt $((128 << 20)) ]; then
+        refuse "not enough space in ${1%/*}: the restored log and etcd need 128 MiB"
+    fi
     mv -T /proc/self/fd/6/wal wal
     find . /proc/self/fd/6/ -exec sync {} +
     move "$1.partial/wal" "$1"

@@ -118,6 +118,7 @@ copy_data() {
         old=$(inside "$member" readlink ./quorate-wal)
         old=${old##*/}
         log=$wal.quarantine-${old##*.quarantine-}
+        [ -d "$log" ] || refuse "the quarantined log $log is missing; --wal-dir may have changed"
     fi
     pack_member "$member" "$log"
 }
