@@ -68,7 +68,7 @@ class RootScriptsTest {
             }
             var unguarded =
                     line.replaceAll(
-                            "inside \"[^\"]+\" \\w+|-o cat|\"/dev/tcp/|dd .*nofollow|head -c \\S+"
+                            "inside \"[^\"]+\" \\w+|-o cat|<>\"/dev/tcp/|dd .*nofollow|head -c \\S+"
                                     + " \\|",
                             "");
             for (var access : FILE_ACCESS.matcher(unguarded).results().toList()) {

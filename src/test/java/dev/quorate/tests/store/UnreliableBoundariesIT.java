@@ -46,7 +46,7 @@ class UnreliableBoundariesIT {
     private static FaultyProxy proxy;
     private static ExternalEtcd etcd;
 
-    private String name;
+    private String name = "";
 
     @BeforeAll
     static void start() throws Exception {

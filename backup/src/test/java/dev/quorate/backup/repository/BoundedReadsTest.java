@@ -117,7 +117,7 @@ class BoundedReadsTest {
         repository.fetch(newest, stored.scratch().newFile(), TransferListener.none());
 
         // An invalid succession record stops the backups on purpose.
-        stored.store.delete(stored.objects.get("succession"));
+        stored.store.delete(stored.object("succession"));
         stored.writeAsBackupDoes(repository);
     }
 }

@@ -51,6 +51,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -183,6 +184,10 @@ final class CompleteRepository {
                 100,
                 "test",
                 NOON);
+    }
+
+    ObjectKey object(String type) {
+        return Objects.requireNonNull(objects.get(type));
     }
 
     Path file(ObjectKey object) {

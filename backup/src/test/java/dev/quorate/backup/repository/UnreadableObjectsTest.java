@@ -162,8 +162,8 @@ class UnreadableObjectsTest {
         var repository = stored.withoutIndex(refusingAll(stored.store, ErrorCode.STORE_DENIED));
         assertThat(stored.scan(repository).unread()).isPresent();
 
-        stored.store.delete(stored.objects.get("manifest"));
-        stored.store.delete(stored.objects.get("segment"));
+        stored.store.delete(stored.object("manifest"));
+        stored.store.delete(stored.object("segment"));
 
         assertThat(stored.scan(repository).loss()).contains(lossOfBoth());
     }
@@ -201,7 +201,7 @@ class UnreadableObjectsTest {
     /// Ransomware encrypts the objects in place, with a key that the store does not keep.
     @Test
     void objectThatWasOverwrittenAndIsUnreadableIsLost() throws Exception {
-        var victims = List.of(stored.objects.get("manifest"), stored.objects.get("segment"));
+        var victims = List.of(stored.object("manifest"), stored.object("segment"));
         for (var victim : victims) {
             Files.setLastModifiedTime(
                     stored.file(victim), FileTime.from(Instant.now().plusSeconds(60)));

@@ -13,6 +13,7 @@ import java.util.Optional;
 ///
 /// Like the host scripts, they enter a directory without following a link, and then use only
 /// relative paths. They run in a subshell that exits at the first error, and delete no data.
+@SuppressWarnings("InlineFormatString") // The names tell the steps of the script apart.
 public final class DataProcedure {
     private static final String BEGIN =
             """

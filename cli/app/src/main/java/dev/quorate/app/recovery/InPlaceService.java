@@ -15,11 +15,13 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.DiskSpaceCheck;
+import dev.quorate.restore.kubeadm.FileReview;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /// Replaces the data of an existing cluster: `restore run --in-place`, `restore undo` and `dr
@@ -55,6 +57,7 @@ public record InPlaceService(
                         AgeIdentities.NONE,
                         List.of(),
                         HistoryChoice.NONE,
+                        new FileReview.Choice(Optional.empty(), Set.of()),
                         false,
                         Optional.empty(),
                         "restore run -c %s --latest --in-place".formatted(spec.name()),
