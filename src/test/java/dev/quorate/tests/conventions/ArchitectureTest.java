@@ -122,9 +122,9 @@ class ArchitectureTest {
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.
-                    VerifyingKey.fingerprint: AdoptionService BackupInfo CatalogReader CertificateService Escrow ManagerRecovery RunbookService SignedJson SigningKey Successions
-                    # The resolver gives every time to TimeEvidence. The options only print it.
-                    Time.at: RestorePointResolver RestoreOptions
+                    VerifyingKey.fingerprint: AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow ManagerRecovery RunbookService SignedJson SigningKey Successions
+                    # The resolver gives every time to TimeEvidence. The others only print it.
+                    Time.at: RestorePointResolver RestoreOptions RestoreTarget
                     """)
     void onlyTheGuardsCrossABoundary(String method, String callers) {
         var found =

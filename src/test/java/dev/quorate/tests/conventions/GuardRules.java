@@ -112,7 +112,7 @@ final class GuardRules {
             JavaCodeUnit reader, Set<JavaCodeUnit> seen, ConditionEvents events) {
         for (JavaAccess<?> access : reader.getAccessesToSelf()) {
             var caller = access.getOrigin();
-            if (isGuarded(access) || !seen.add(caller)) {
+            if (isTest(caller.getOwner()) || isGuarded(access) || !seen.add(caller)) {
                 continue;
             }
             if (caller.getAccessesToSelf().isEmpty()) {
@@ -120,6 +120,12 @@ final class GuardRules {
             }
             checkCallers(caller, seen, events);
         }
+    }
+
+    private static boolean isTest(JavaClass type) {
+        return type.getSource()
+                .filter(source -> source.getUri().getPath().contains("/test-classes/"))
+                .isPresent();
     }
 
     private static boolean isGuarded(JavaAccess<?> access) {

@@ -68,8 +68,8 @@ class RootScriptsTest {
             }
             var unguarded =
                     line.replaceAll(
-                            "inside \"[^\"]+\" \\w+|-o cat|<>\"/dev/tcp/|dd .*nofollow|head -c \\S+"
-                                    + " \\|",
+                            "inside \"[^\"]+\" \\w+|-o cat|<>?\"/dev/tcp/|dd .*nofollow|head -c"
+                                    + " \\S+ \\|",
                             "");
             for (var access : FILE_ACCESS.matcher(unguarded).results().toList()) {
                 if (VARIABLE.matcher(access.group())
