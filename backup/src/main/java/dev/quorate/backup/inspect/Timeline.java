@@ -255,7 +255,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                     first,
                     run.last(),
                     Collections.min(segments.stream().map(Segment::notBefore).toList()),
-                    Collections.max(segments.stream().map(Segment::latestTime).toList()));
+                    Collections.max(segments.stream().map(Segment::notAfter).toList()));
         }
 
         /// Fills a gap in the archive from snapshots, and returns the first revision after the gap.

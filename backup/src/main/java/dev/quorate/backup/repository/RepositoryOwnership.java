@@ -137,7 +137,12 @@ record RepositoryOwnership(
         }
         var owners = backups.stream().map(backup -> backup.manifest().clusterUid()).toList();
         if (!claimsNothing()) {
-            owners = clusterManifest().map(found -> List.of(found.manifest().uid())).orElse(owners);
+            var claim = clusterManifest();
+            if (claim.filter(found -> found.signatureStatus().isSignedBy(own)).isPresent()) {
+                // The cluster's daemon has just written it.
+                return;
+            }
+            owners = claim.map(found -> List.of(found.manifest().uid())).orElse(owners);
         }
         for (var owner : owners) {
             if (!owner.equals(uid)) {

@@ -63,7 +63,18 @@ public record Schedule(
 
     /// Returns the next slot, ignoring catch-up runs, or empty while paused.
     public Optional<Instant> nextAfter(Instant now) {
-        return pauseState.pause().isPresent() ? Optional.empty() : cronSchedule.nextAfter(now);
+        if (pauseState.pause().isPresent()) {
+            return Optional.empty();
+        }
+        var next = cronSchedule.nextAfter(now);
+        var completed = status.completedSlot().orElse(Instant.MIN);
+        // The slot may have run already, while the clock was ahead.
+        boolean skipped =
+                next.filter(slot ->
+                                !slot.isAfter(completed)
+                                        && !completed.isAfter(slot.plus(CLOCK_BACK_MAX)))
+                        .isPresent();
+        return skipped ? cronSchedule.nextAfter(completed) : next;
     }
 
     /// Returns the time up to which all slots are completed or not required.

@@ -11,6 +11,8 @@ import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.StoredInput;
+import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -21,6 +23,7 @@ import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -115,7 +118,7 @@ public record StoreInventory(
             for (var run : log.runs()) {
                 runs.add(new Revisions(run.lineage().text(), run.first(), run.last()));
             }
-            var unread = catalog.unread().and(log.unread());
+            var unread = catalog.unread().and(log.unread()).and(probe(source, newest));
             if (last.isPresent()) {
                 unread.backups().stream()
                         .map(BackupId::toString)
@@ -140,6 +143,23 @@ public record StoreInventory(
                     unread.any()
                             ? Optional.of(new Unread(unread.text(), unread.remedy()))
                             : Optional.empty());
+        }
+
+        /// The index hides that objects are in cold storage, and no restore of the latest point
+        /// works without this one.
+        private static UnreadObjects probe(BackupStore source, Optional<Sample> newest)
+                throws IOException {
+            var unread = new UnreadObjects.Collector();
+            try {
+                if (newest.isPresent()) {
+                    var _ = StoredInput.read(source, new ObjectKey(newest.get().key()), 0, 1);
+                }
+            } catch (UnreadableException failure) {
+                unread.add(failure);
+            } catch (NoSuchFileException _) {
+                // The next scan reports it, unless it was pruned.
+            }
+            return unread.result();
         }
 
         private List<Revisions> expectedArchive(StoreInventory before) {

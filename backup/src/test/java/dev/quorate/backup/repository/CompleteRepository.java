@@ -267,11 +267,15 @@ final class CompleteRepository {
 
     /// Scans the store for losses, as the daemon does.
     StoreInventory scan(BackupRepository repository) throws IOException {
+        return scan(repository, store);
+    }
+
+    StoreInventory scan(BackupRepository repository, BackupStore shown) throws IOException {
         var baseline = StoreInventory.Baseline.read(state, "store");
         var stored = read(repository);
         var inventory =
                 baseline.compare(
-                        store, stored.backups(), stored.log(), key.verifyingKey(), Instant.now());
+                        shown, stored.backups(), stored.log(), key.verifyingKey(), Instant.now());
         inventory.write(state);
         return inventory;
     }

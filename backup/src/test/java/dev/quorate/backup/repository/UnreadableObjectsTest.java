@@ -114,7 +114,9 @@ class UnreadableObjectsTest {
             assertThat(report.verdicts()).isEmpty();
             assertThat(report.unread().allCold())
                     .isEqualTo(code == ErrorCode.OBJECT_IN_COLD_STORAGE);
-            assertThat(stored.scan(repository).loss()).isEmpty();
+            var inventory = stored.scan(repository, shown);
+            assertThat(inventory.loss()).isEmpty();
+            assertThat(inventory.unread()).isPresent();
         }
         assertThat(stored.withoutIndex(stored.store).catalog()).isEqualTo(before);
     }

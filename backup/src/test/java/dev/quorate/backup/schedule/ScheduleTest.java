@@ -120,6 +120,7 @@ class ScheduleTest {
         var done = done("11:00").succeeded(time("12:00"), time("12:00"), time("12:01"), "");
 
         assertThat(hourly(done).at(time("11:10"))).isEqualTo(new Later(time("13:00")));
+        assertThat(hourly(done).nextAfter(time("11:10"))).contains(time("13:00"));
     }
 
     @Test

@@ -69,13 +69,13 @@ public sealed interface Resolution {
             before.ifPresent(point -> nearest.add(point.asOption(several)));
             after.ifPresent(point -> nearest.add(point.asOption(several)));
             if (code == ErrorCode.TIME_AMBIGUOUS) {
-                return "if the clock was right until it was set back, use %s\nif it had been ahead, use %s\nquorate backup log -c %s --from-revision %d --to-revision %d  # shows the changes and their recorded times"
+                return "for the earliest candidate, use %s\nfor the latest, which may have changes from after that time, use %s\nquorate backup log -c %s --from-revision %d --to-revision %d  # shows the changes and their recorded times"
                         .formatted(
                                 nearest.getFirst(),
                                 nearest.getLast(),
                                 catalog.backups().cluster(),
                                 before.orElseThrow().revision(),
-                                after.orElseThrow().revision() + 1);
+                                after.orElseThrow().revision());
             }
             var remedy =
                     nearest.isEmpty()

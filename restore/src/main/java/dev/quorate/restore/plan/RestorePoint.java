@@ -43,17 +43,6 @@ public record RestorePoint(
                 warnings);
     }
 
-    /// Returns a copy whose warnings start with others.
-    RestorePoint warnedBy(List<String> first) {
-        return new RestorePoint(
-                target,
-                chain,
-                time,
-                lost,
-                explanation,
-                Stream.concat(first.stream(), warnings.stream()).toList());
-    }
-
     /// The changes that a restore does not include.
     ///
     /// @param last the last known revision of the lineage; the restored revision if nothing

@@ -206,7 +206,7 @@ public record RestorePointResolver(
         return new Unreachable(
                 Failure.TARGET_UNREACHABLE,
                 ErrorCode.TIME_AMBIGUOUS,
-                "cannot tell which revision the cluster had at %s: the daemon's clock was set back after revision %d, so the time may mean that revision or one up to %d"
+                "cannot tell which revision the cluster had at %s: the daemon's clock has jumped, so the time may mean any revision from %d to %d"
                         .formatted(Text.exactTime(time), first, last),
                 catalog,
                 Optional.of(new NearestPoint(answer.lineage(), first, Optional.empty())),
@@ -214,18 +214,13 @@ public record RestorePointResolver(
     }
 
     private Resolution found(RestoreTarget.Time target, Found found) throws IOException {
-        var resolution =
-                take(
-                        target,
-                        new Resolved(
-                                found.lineage(),
-                                found.revision(),
-                                found.last(),
-                                TimeExplanation.of(target.at(), found)));
-        if (resolution instanceof Chosen(var point)) {
-            return new Chosen(point.warnedBy(TimeExplanation.warnings(found)));
-        }
-        return resolution;
+        return take(
+                target,
+                new Resolved(
+                        found.lineage(),
+                        found.revision(),
+                        found.last(),
+                        TimeExplanation.of(target.at(), found)));
     }
 
     private Resolution time(RestoreTarget.Time target) throws IOException {

@@ -74,6 +74,11 @@ final class TimeEvidence {
                 evidence.readIfIntact(entry);
             }
         }
+        // A footer has only a bound for the time of its first revision.
+        var later = evidence.firstLater().map(RevisionTime::revision);
+        if (later.isPresent() && evidence.known.containsKey(later.get() - 1)) {
+            evidence.readIfIntact(evidence.segmentFrom(later.get()).orElseThrow());
+        }
         return evidence;
     }
 
@@ -101,6 +106,7 @@ final class TimeEvidence {
         return isReceived(one) != isReceived(next)
                 || isLater(one) != isLater(next)
                 || runsBackward(one.notAfter(), next.notAfter())
+                || runsBackward(one.notBefore(), next.notBefore())
                 || snapshots.containsKey(one.revision());
     }
 
@@ -176,8 +182,8 @@ final class TimeEvidence {
 
     /// The revisions that a time can mean.
     ///
-    /// @param first the answer if the clock was right before it was set back
-    /// @param last the highest answer if the clock was right afterward
+    /// @param first the lowest
+    /// @param last the highest
     record Candidates(long first, long last) {}
 
     /// Returns the candidates if a later revision contradicts the first that is recorded as later
@@ -189,16 +195,36 @@ final class TimeEvidence {
         }
         var later = firstLater().orElseThrow();
         var contradicting = firstContradicting(later);
-        long first = later.revision() - 1;
-        long last = first;
-        if (lastReceived() > first) {
-            last = lastReceived();
-        } else if (contradicting.isPresent()) {
-            last = contradicting.get() - 1;
-        } else if (runsBackward(later.notBefore(), now)) {
+        long last;
+        if (lastReceived() >= later.revision()) {
+            last = lastPossibleFrom(lastReceived() + 1);
+        } else if (contradicting.isPresent() && contradicting.get() > later.revision()) {
+            last = lastPossibleFrom(contradicting.get());
+        } else if (contradicting.isEmpty() && runsBackward(later.notBefore(), now)) {
             last = known.lastKey();
+        } else {
+            return Optional.empty();
         }
-        return last > first ? Optional.of(new Candidates(first, last)) : Optional.empty();
+        // The revisions between the last received one and the first later one arrived late, and may
+        // be on either side.
+        long first =
+                known.headMap(later.revision()).values().stream()
+                        .filter(this::isReceived)
+                        .mapToLong(RevisionTime::revision)
+                        .max()
+                        .orElse(known.firstKey() - 1);
+        return Optional.of(new Candidates(first, last));
+    }
+
+    /// Ignores earliest times that their own revision contradicts, because those are from the clock
+    /// before the jump.
+    private long lastPossibleFrom(long revision) {
+        return known.tailMap(revision).values().stream()
+                .filter(other ->
+                        isLater(other) && !runsBackward(other.notBefore(), other.notAfter()))
+                .map(other -> other.revision() - 1)
+                .findFirst()
+                .orElse(known.lastKey());
     }
 
     private Optional<Long> firstContradicting(RevisionTime earlier) throws IOException {

@@ -33,15 +33,16 @@ final class TimeExplanation {
                                         .formatted(next.revision(), between(next))));
         if (found.possible() > 0) {
             text.add(
-                    "%s may also have been committed by then, but had not reached the archiver."
+                    "%s may also have been committed by then, but only a later time is recorded."
                             .formatted(Text.count(found.possible(), "later revision")));
         }
+        text.addAll(doubts(found));
         return text;
     }
 
     /// Returns the reasons why the cluster may have been at another revision.
-    static List<String> warnings(Found found) {
-        var warnings = new ArrayList<String>();
+    private static List<String> doubts(Found found) {
+        var doubts = new ArrayList<String>();
         boolean vague =
                 found.next()
                         .filter(next ->
@@ -49,19 +50,23 @@ final class TimeExplanation {
                         .isPresent();
         if (vague && found.possible() > 0) {
             long last = found.revision() + found.possible();
-            warnings.add(
+            doubts.add(
                     "The cluster may have been at any revision from %d to %d, because the archiver was behind or its clock had jumped. For the last, use --to-revision %s@%d."
                             .formatted(found.revision(), last, found.lineage(), last));
         }
         found.jump()
                 .ifPresent(jump ->
-                        warnings.add(
+                        doubts.add(
                                 "The recorded times run backward by at least %s before revision %d. If the clock was wrong at the requested time, so is the selected revision."
                                         .formatted(Text.age(jump.atLeast()), jump.revision())));
-        return warnings;
+        return doubts;
     }
 
     static String between(RevisionTime moment) {
+        if (moment.notBefore().isAfter(moment.notAfter())) {
+            return "at %s (%s before the clock was set back)"
+                    .formatted(shown(moment.notAfter()), shown(moment.notBefore()));
+        }
         return "between %s and %s".formatted(shown(moment.notBefore()), shown(moment.notAfter()));
     }
 

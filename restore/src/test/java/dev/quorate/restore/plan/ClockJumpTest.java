@@ -10,6 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -70,7 +71,7 @@ class ClockJumpTest {
             switch (resolver.resolve(justAfter(truth))) {
                 case Resolution.Chosen(var point) -> {
                     if (point.revision() != truth) {
-                        assertThat(point.warnings())
+                        assertThat(point.explanation())
                                 .as("%d for %d", point.revision(), truth)
                                 .anyMatch(text -> text.contains("clock"));
                     }
@@ -94,9 +95,9 @@ class ClockJumpTest {
         for (long truth : new long[] {28, 33, 44, 55, 60}) {
             var point = resolver.resolve(justAfter(truth)).orThrow();
             assertThat(point.revision()).isEqualTo(truth);
-            assertThat(point.warnings()).noneMatch(text -> text.contains("clock"));
+            assertThat(point.explanation()).noneMatch(text -> text.contains("clock"));
         }
-        assertThat(resolver.resolve(justAfter(31)).orThrow().warnings().getFirst())
+        assertThat(resolver.resolve(justAfter(31)).orThrow().explanation().getLast())
                 .contains("any revision from 28 to 31");
     }
 
@@ -124,7 +125,7 @@ class ClockJumpTest {
 
         var point = resolver().resolve(justAfter(25)).orThrow();
 
-        assertThat(point.warnings().getFirst()).startsWith("The recorded times run backward");
+        assertThat(point.explanation().getLast()).startsWith("The recorded times run backward");
     }
 
     @Test
@@ -132,5 +133,24 @@ class ClockJumpTest {
         stored.wrongClock(20, 22, Duration.ofDays(365), false);
 
         assertThat(resolver().resolve(justAfter(55)).orThrow().revision()).isEqualTo(55);
+    }
+
+    /// The daemon is killed after revision 25, restarts with its clock ahead, and restarts again
+    /// with the right time.
+    @ParameterizedTest
+    @ValueSource(longs = {27, 31, 35})
+    void candidatesIncludeTheChangesThatArrivedAfterARestart(long truth) throws Exception {
+        stored.recorded(
+                26, 30, TestRepository.received(25), TestRepository.received(30).plus(TWO_HOURS));
+        stored.wrongClock(31, 32, TWO_HOURS, false);
+        stored.recorded(
+                33, 37, TestRepository.received(32).plus(TWO_HOURS), TestRepository.received(37));
+
+        var refusal = (Resolution.Unreachable) resolver().resolve(justAfter(truth));
+
+        assertThat(truth)
+                .isBetween(
+                        refusal.before().orElseThrow().revision(),
+                        refusal.after().orElseThrow().revision());
     }
 }

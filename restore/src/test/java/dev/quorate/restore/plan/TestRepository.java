@@ -112,6 +112,13 @@ public final class TestRepository implements AutoCloseable {
         }
     }
 
+    /// Gives the same times to revisions that are archived later, as if they arrived together.
+    void recorded(long first, long last, Instant notBefore, Instant notAfter) {
+        for (long revision = first; revision <= last; revision++) {
+            wrongTimes.put(revision, new RevisionTime(revision, notBefore, notAfter));
+        }
+    }
+
     /// Makes the auth state unknown for everything added later.
     void usersUntold() {
         auth = AuthState.UNKNOWN;

@@ -278,7 +278,7 @@ final class S3Failures {
                 "%s list-objects-v2 --bucket %s --prefix %s --query \"Contents[?StorageClass=='GLACIER'||StorageClass=='DEEP_ARCHIVE'].[Key]\" --output text"
                         .formatted(aws, address.bucket(), quoted(folder));
         var thaw =
-                "%s | xargs -r -d '\\n' -n 1 %s restore-object --bucket %s --restore-request Days=7 --key"
+                "%s | while read -r key; do %s restore-object --bucket %s --restore-request Days=7 --key \"$key\"; done"
                         .formatted(list, aws, address.bucket());
         var remedy = thaw + "  # thaws the cluster's objects, which takes hours and has a fee";
         if (operation == S3Operation.GET_VERSION) {

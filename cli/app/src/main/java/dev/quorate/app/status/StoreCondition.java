@@ -48,9 +48,10 @@ final class StoreCondition {
                 .map(unread ->
                         Condition.of(
                                         Type.OBJECTS_UNREADABLE,
-                                        "the last scan of the backup store is incomplete: "
-                                                + unread.problem())
-                                .withRemedy(unread.remedy()));
+                                        "restores may fail: " + unread.problem())
+                                .withRemedy(
+                                        "quorate backup now -c %s  # makes the latest point restorable\n%s"
+                                                .formatted(spec.name(), unread.remedy())));
     }
 
     /// Gives a new cluster an hour for its first backup.
