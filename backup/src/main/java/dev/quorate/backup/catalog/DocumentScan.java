@@ -28,7 +28,7 @@ public record DocumentScan(
     /// @param name the only key under which a document counts
     public record Type<T extends Record>(Class<T> content, Function<T, ObjectKey> name) {}
 
-    /// A valid document under its own name, whoever has signed it.
+    /// A valid document under its own name, with any signer.
     public record Document<T>(T content, SignatureStatus signature) {}
 
     /// Eight times the size of a usual manifest.

@@ -44,8 +44,8 @@ public record SignedJson(
         return new SignedJson(fields, check(fields, signature), signature.toString());
     }
 
-    /// Reads a document of a store, whoever has signed it. The stored bytes are dropped, because a
-    /// valid signature does not limit their padding.
+    /// Reads a document of a store, with any signer. The stored bytes are dropped, because a valid
+    /// signature does not limit their padding.
     ///
     /// @throws DocumentException if it is invalid, or larger than 1 MiB
     /// @throws UnreadableException if the store does not return it

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 
-/// What the archive of one lineage records about a time. It does not assume that times rise with
+/// Compares a time with the archive of one lineage. It does not assume that times rise with
 /// revisions, because a clock can jump.
 ///
 /// The footers give the times at the ends of all segments. Of the segments that are read, only the
