@@ -60,9 +60,11 @@ final class ApiDiscovery {
                                         kind.resource(),
                                         name))
                         .body();
+        if (ObjectRules.isTerminating(owner)) {
+            return Optional.empty();
+        }
         return owner.at("/metadata/uid")
                 .stringValueOpt()
-                .filter(_ -> !ObjectRules.isTerminating(owner))
                 .map(uid ->
                         ((ObjectNode) reference)
                                 .deepCopy()
