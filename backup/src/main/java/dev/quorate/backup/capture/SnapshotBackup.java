@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.capture.SnapshotCheck.PriorState;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.LineageManifest;
@@ -268,15 +269,22 @@ public final class SnapshotBackup {
                                     lineage,
                                     findings));
         }
-        long inStore =
-                repository.log(trusted).newest(lineage).map(LogCatalog.Entry::last).orElse(0L);
+        Catalog catalog;
+        long inStore;
+        if (resolver.isPresent()) {
+            inStore = resolver.get().archivedRevision();
+            catalog = resolver.get().catalog();
+        } else {
+            inStore =
+                    repository.log(trusted).newest(lineage).map(LogCatalog.Entry::last).orElse(0L);
+            catalog = repository.catalog();
+        }
         var lastEnd =
                 SnapshotEnd.file(cluster.state())
                         .readIfValid()
                         .filter(end -> end.lineage().equals(lineage.text()));
         // The owner of an external cluster may restore it at any time.
         boolean followsRollback = cluster.isExternal() || archiverFindings.isPresent();
-        var catalog = resolver.isPresent() ? resolver.get().catalog() : repository.catalog();
         return new PriorState(
                 lineage,
                 catalog.backups(),

@@ -118,6 +118,12 @@ public final class LineageResolver {
         return stored.backups();
     }
 
+    /// Returns the last revision of this manager's lineage that a segment had before the snapshot,
+    /// or 0.
+    public long archivedRevision() {
+        return stored.log().segments(ownLineage).stream().mapToLong(Entry::last).max().orElse(0);
+    }
+
     /// A verified snapshot that is not stored yet.
     ///
     /// @param minority whether at most half of the known members are part of the cluster that sent

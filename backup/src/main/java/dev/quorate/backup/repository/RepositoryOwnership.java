@@ -78,56 +78,72 @@ record RepositoryOwnership(
         return trustedManifest(trusted).map(ClusterManifest::spec);
     }
 
-    Optional<Unreadable> untrustedClusterManifest(VerifyingKey trusted) throws IOException {
+    /// The result of one read of `cluster.json`. Both are empty if it is missing.
+    ///
+    /// @param own the document, if the trusted key has signed it
+    /// @param untrusted why it does not count otherwise
+    private record Claim(Optional<ClusterManifest> own, Optional<Unreadable> untrusted) {
+        static final Claim NONE = new Claim(Optional.empty(), Optional.empty());
+    }
+
+    private Claim readClaim(VerifyingKey trusted) throws IOException {
         try {
-            return readManifest()
-                    .signatureStatus()
-                    .problem("the cluster manifest", trusted)
-                    .map(problem -> new Unreadable(layout.clusterManifest(), problem));
+            var found = readManifest();
+            var problem = found.signatureStatus().problem("the cluster manifest", trusted);
+            if (problem.isPresent()) {
+                return untrustedClaim(problem.get());
+            }
+            return new Claim(Optional.of(found.manifest()), Optional.empty());
         } catch (NoSuchFileException none) {
-            return Optional.empty();
+            return Claim.NONE;
         } catch (DocumentException damaged) {
-            return Optional.of(
-                    new Unreadable(
-                            layout.clusterManifest(), "cannot be read: " + damaged.getMessage()));
+            return untrustedClaim("cannot be read: " + damaged.getMessage());
         }
+    }
+
+    private Claim untrustedClaim(String reason) {
+        return new Claim(
+                Optional.empty(), Optional.of(new Unreadable(layout.clusterManifest(), reason)));
+    }
+
+    Optional<Unreadable> untrustedClusterManifest(VerifyingKey trusted) throws IOException {
+        return readClaim(trusted).untrusted();
     }
 
     Optional<Unreadable> claim(ClusterManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
         var content = ObjectSource.of(SignedJson.write(clusterManifest, key));
-        var untrusted = requireOwner(clusterManifest.uid(), key.verifyingKey());
+        var claim = checkedClaim(clusterManifest.uid(), key.verifyingKey());
         new Successions(store, layout).publish(key);
-        if (store.find(layout.clusterManifest()).isEmpty()) {
+        if (claim.own().isEmpty() && claim.untrusted().isEmpty()) {
             store.put(layout.clusterManifest(), content, PutCondition.IF_ABSENT);
             // Another cluster may have claimed the repository first.
-            untrusted = requireOwner(clusterManifest.uid(), key.verifyingKey());
+            claim = checkedClaim(clusterManifest.uid(), key.verifyingKey());
         }
-        if (untrusted.isPresent()
-                || readableManifest()
-                        .filter(found -> found.manifest().sameContentAs(clusterManifest))
-                        .isEmpty()) {
+        if (claim.own().filter(stored -> stored.sameContentAs(clusterManifest)).isEmpty()) {
             store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
         }
-        return untrusted;
+        return claim.untrusted();
+    }
+
+    Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
+        return checkedClaim(uid, own).untrusted();
     }
 
     /// Anyone with write access can replace `cluster.json`, so an untrusted one decides ownership
     /// only if no backup is signed by this cluster. Without `cluster.json`, the backups decide.
-    Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
+    private Claim checkedClaim(String uid, VerifyingKey own) throws IOException {
         new Successions(store, layout).requireCurrent(own);
-        Optional<Unreadable> untrusted = Optional.empty();
-        boolean claimed;
+        Claim claim;
         try {
-            untrusted = untrustedClusterManifest(own);
-            claimed = untrusted.isEmpty() && store.find(layout.clusterManifest()).isPresent();
+            claim = readClaim(own);
         } catch (UnreadableException _) {
-            claimed = false;
+            claim = Claim.NONE;
         }
-        if (!claimed) {
+        if (claim.own().isEmpty()) {
             requireNoOtherOwner(uid, own);
         }
-        return untrusted;
+        return claim;
     }
 
     private void requireNoOtherOwner(String uid, VerifyingKey own) throws IOException {

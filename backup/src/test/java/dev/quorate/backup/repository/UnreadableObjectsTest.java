@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests that no type of object counts as damaged or missing because the store does not return it.
 class UnreadableObjectsTest {
@@ -157,6 +159,26 @@ class UnreadableObjectsTest {
 
         assertThat(result.examples()).isEmpty();
         assertThat(List.of(result.backups(), result.segments())).containsOnly(1);
+    }
+
+    @Test
+    void copyAcceptsAFolderThatTheDaemonClaimsAtTheSameTime() throws Exception {
+        stored.writeAsBackupDoes(stored.withoutIndex(stored.secondStore()));
+        var firstRead = new AtomicBoolean(true);
+        var target =
+                new ForwardingStore(stored.secondStore()) {
+                    @Override
+                    public InputStream open(ObjectKey key, long offset) throws IOException {
+                        if (key.equals(stored.object("clusterManifest"))
+                                && firstRead.getAndSet(false)) {
+                            throw new NoSuchFileException(key.text());
+                        }
+                        return super.open(key, offset);
+                    }
+                };
+
+        assertThat(stored.copy(stored.store, target).backups()).isPositive();
+        assertThat(firstRead).isFalse();
     }
 
     @Test
