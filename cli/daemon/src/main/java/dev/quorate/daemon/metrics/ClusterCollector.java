@@ -1,7 +1,9 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.Deadline;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
@@ -36,7 +38,6 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +79,7 @@ public final class ClusterCollector implements ReconcileListener {
     private final Deadline startup = Deadline.after(START_TIMEOUT);
     private final StoredClusterState state;
     private final InstantSource clock;
+    private final MonotonicClock monotonic;
     private final DistributionDataPoint probeDurations;
     private final Map<String, Long> decisions = new TreeMap<>();
     private Optional<ClusterSample.Probe> probe = Optional.empty();
@@ -86,25 +88,29 @@ public final class ClusterCollector implements ReconcileListener {
     private List<Usable> certificates = List.of();
     private Deadline certificatesDue = Deadline.EXPIRED;
     private Optional<StoreProbeResult> store = Optional.empty();
-    private Instant storeProbedAt;
+    private Stopwatch sinceStoreProbe;
     private long reconcileErrors;
     private Optional<String> failure = Optional.empty();
-    private volatile Instant progressAt;
+    private volatile Stopwatch sinceProgress;
 
-    /// The last time at which the cluster was probed or, not being active, needed no probe.
-    private volatile Instant monitoredAt;
+    /// Restarts when the cluster is probed or, not being active, needs no probe.
+    private volatile Stopwatch sinceMonitored;
 
     /// Whether the last probe may show the middle of a create or restore.
     private volatile boolean probeOutdated;
 
     ClusterCollector(
-            StoredClusterState state, InstantSource clock, DistributionDataPoint probeDurations) {
+            StoredClusterState state,
+            InstantSource clock,
+            MonotonicClock monotonic,
+            DistributionDataPoint probeDurations) {
         this.probeDurations = probeDurations;
         this.state = state;
         this.clock = clock;
-        this.storeProbedAt = clock.instant();
-        this.progressAt = clock.instant();
-        this.monitoredAt = clock.instant();
+        this.monotonic = monotonic;
+        this.sinceStoreProbe = Stopwatch.start(monotonic);
+        this.sinceProgress = Stopwatch.start(monotonic);
+        this.sinceMonitored = Stopwatch.start(monotonic);
         KINDS.forEach(kind -> decisions.put(kind, 0L));
     }
 
@@ -119,7 +125,7 @@ public final class ClusterCollector implements ReconcileListener {
         if (read(() -> StatusService.archiveContradicts(state, view), false)) {
             return;
         }
-        monitoredAt = clock.instant();
+        sinceMonitored = Stopwatch.start(monotonic);
         // An external cluster has one certificate, which its owner renews without an operation.
         var read = due() || spec.external().isPresent() ? readCertificates(spec) : certificates();
         synchronized (this) {
@@ -178,11 +184,11 @@ public final class ClusterCollector implements ReconcileListener {
 
     /// Records that the reconcile loop is not hung.
     public void progressed() {
-        progressAt = clock.instant();
+        sinceProgress = Stopwatch.start(monotonic);
     }
 
-    Instant progressAt() {
-        return progressAt;
+    boolean stalled() {
+        return sinceProgress.reached(Metrics.STALL_TIMEOUT);
     }
 
     /// Returns why this daemon has not reached the cluster and its backup store, or empty if it
@@ -214,7 +220,7 @@ public final class ClusterCollector implements ReconcileListener {
     /// Records the result of a backup store probe.
     public synchronized void storeProbed(StoreProbeResult result) {
         store = Optional.of(result);
-        storeProbedAt = clock.instant();
+        sinceStoreProbe = Stopwatch.start(monotonic);
     }
 
     synchronized Optional<LiveStatus.Probe> live() {
@@ -268,7 +274,7 @@ public final class ClusterCollector implements ReconcileListener {
         var record = record();
         var lifecycle = record.map(ClusterRecord::state).orElse(State.ACTIVE);
         if (lifecycle != State.ACTIVE) {
-            monitoredAt = clock.instant();
+            sinceMonitored = Stopwatch.start(monotonic);
             probeOutdated = true;
             // A creation or destruction is a problem only if its command has exited.
             if (lifecycle != State.RESTORING
@@ -331,7 +337,7 @@ public final class ClusterCollector implements ReconcileListener {
 
     /// A step of an operation may delay the next probe, but does not explain an earlier delay.
     private Optional<Condition> notMonitored(boolean reported) {
-        var age = Duration.between(monitoredAt, clock.instant());
+        var age = sinceMonitored.elapsed();
         if (age.compareTo(PROBE_MAX_AGE) < 0 || lifecycle() != State.ACTIVE) {
             return Optional.empty();
         }
@@ -410,7 +416,7 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     private synchronized Optional<StoreProbeResult> store() {
-        return clock.instant().isAfter(storeProbedAt.plus(STORE_PROBE_MAX_AGE))
+        return sinceStoreProbe.reached(STORE_PROBE_MAX_AGE)
                 ? Optional.of(StoreProbeResult.unreachable("the probe timed out"))
                 : store;
     }

@@ -1,5 +1,7 @@
 package dev.quorate.daemon.metrics;
 
+import dev.quorate.MonotonicClock;
+import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.automation.RemoteProbes.Result;
@@ -34,6 +36,7 @@ public final class Metrics implements LiveStatus.Probes {
 
     private final String version;
     private final InstantSource clock;
+    private final MonotonicClock monotonic;
     private final Map<String, ClusterCollector> clusters = new ConcurrentSkipListMap<>();
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final Histogram probeDurations =
@@ -49,6 +52,7 @@ public final class Metrics implements LiveStatus.Probes {
     private volatile Function<String, Optional<Result>> remote = _ -> Optional.empty();
     private volatile boolean active;
     private volatile Instant heartbeatAt;
+    private volatile Stopwatch sinceHeartbeat;
 
     /// The result of a liveness or readiness check.
     ///
@@ -56,9 +60,16 @@ public final class Metrics implements LiveStatus.Probes {
     public record Check(boolean ok, String text) {}
 
     public Metrics(String version, InstantSource clock) {
+        this(version, clock, MonotonicClock.SYSTEM);
+    }
+
+    /// @param monotonic measures the timeouts, which a jump of `clock` must not end
+    Metrics(String version, InstantSource clock, MonotonicClock monotonic) {
         this.version = version;
         this.clock = clock;
         this.heartbeatAt = clock.instant();
+        this.monotonic = monotonic;
+        this.sinceHeartbeat = Stopwatch.start(monotonic);
         ProcessMetrics.builder().register(registry);
         registry.register((MultiCollector) this::collect);
     }
@@ -66,7 +77,8 @@ public final class Metrics implements LiveStatus.Probes {
     /// Registers a cluster and returns its collector.
     public ClusterCollector register(StoredClusterState state) {
         var collector =
-                new ClusterCollector(state, clock, probeDurations.labelValues(state.name()));
+                new ClusterCollector(
+                        state, clock, monotonic, probeDurations.labelValues(state.name()));
         clusters.put(state.name(), collector);
         return collector;
     }
@@ -95,16 +107,15 @@ public final class Metrics implements LiveStatus.Probes {
     /// Records an iteration of the main loop.
     public void heartbeat(boolean isActive) {
         active = isActive;
+        sinceHeartbeat = Stopwatch.start(monotonic);
         heartbeatAt = clock.instant();
     }
 
     /// Returns whether the reconcile loops of all clusters hang. If only some hang, the cause is
     /// probably their disk, and restarting the daemon would only interrupt the others.
     public boolean stalled() {
-        var limit = clock.instant().minus(STALL_TIMEOUT);
         return !clusters.isEmpty()
-                && clusters.values().stream()
-                        .allMatch(cluster -> cluster.progressAt().isBefore(limit));
+                && clusters.values().stream().allMatch(ClusterCollector::stalled);
     }
 
     /// Returns whether the daemon has reached each cluster and its backup store.
@@ -182,12 +193,9 @@ public final class Metrics implements LiveStatus.Probes {
     /// Checks liveness. Cluster health is ignored, because restarting the daemon would not improve
     /// it.
     Check health() {
-        var silent = Duration.between(heartbeatAt, clock.instant());
+        var silent = sinceHeartbeat.elapsed();
         return silent.compareTo(HEARTBEAT_TIMEOUT) > 0
-                ? new Check(
-                        false,
-                        "the main loop has not run for "
-                                + Text.age(silent).formatted(silent.toSeconds()))
+                ? new Check(false, "the main loop has not run for " + Text.age(silent))
                 : new Check(true, "ok");
     }
 

@@ -24,6 +24,7 @@ import java.util.Optional;
 /// Tests the conditions of a cluster that is not being probed.
 class ClusterCollectorTest {
     private Instant now = ClusterFixture.NOW;
+    private Duration elapsed = Duration.ZERO;
     private ClusterFixture cluster;
     private ClusterCollector collector;
     private List<Condition> active = List.of();
@@ -31,9 +32,13 @@ class ClusterCollectorTest {
     @BeforeEach
     void loseQuorum(@TempDir Path root) throws IOException {
         cluster = ClusterFixture.in(root, "dev").withBackup();
-        collector = new Metrics("1", () -> now).register(cluster.state());
+        collector = newMetrics().register(cluster.state());
         probe(1);
         assertThat(after(0)).contains(Type.QUORUM_LOST);
+    }
+
+    private Metrics newMetrics() {
+        return new Metrics("1", () -> now, () -> elapsed.toNanos());
     }
 
     private void probe(int serving) {
@@ -42,6 +47,7 @@ class ClusterCollectorTest {
 
     private List<Type> after(int seconds) {
         now = now.plusSeconds(seconds);
+        elapsed = elapsed.plusSeconds(seconds);
         active = collector.conditions(active).orElseThrow();
         return active.stream().map(Condition::type).toList();
     }
@@ -66,7 +72,7 @@ class ClusterCollectorTest {
 
     @Test
     void reportsThatARestartedDaemonHasNeverProbed() {
-        collector = new Metrics("1", () -> now).register(cluster.state());
+        collector = newMetrics().register(cluster.state());
         assertThat(collector.conditions(active)).isEmpty();
 
         assertThat(after(60)).contains(Type.NOT_MONITORED, Type.QUORUM_LOST);
@@ -87,7 +93,7 @@ class ClusterCollectorTest {
                         List.of());
         var spec = new AdoptedSpec("dev", access, cluster.spec().policies());
         var timedOut = Duration.ofSeconds(10);
-        collector = new Metrics("1", () -> now).register(cluster.state());
+        collector = newMetrics().register(cluster.state());
 
         collector.observed(spec, cluster.view(1), timedOut);
         assertThat(collector.conditions(List.of())).isEmpty();
@@ -141,5 +147,19 @@ class ClusterCollectorTest {
         assertThat(after(2)).doesNotContain(Type.QUORUM_LOST, Type.LIFECYCLE_INCOMPLETE);
         probe(1);
         assertThat(after(2)).contains(Type.QUORUM_LOST);
+    }
+
+    @Test
+    void jumpOfTheClockEndsNoTimeout() {
+        var metrics = newMetrics();
+        collector = metrics.register(cluster.state());
+        probe(3);
+
+        now = now.plus(Duration.ofHours(2));
+
+        assertThat(after(1)).doesNotContain(Type.NOT_MONITORED, Type.STORE_UNREACHABLE);
+        assertThat(metrics.health().ok()).isTrue();
+        assertThat(metrics.stalled()).isFalse();
+        assertThat(after(45)).contains(Type.STORE_UNREACHABLE);
     }
 }

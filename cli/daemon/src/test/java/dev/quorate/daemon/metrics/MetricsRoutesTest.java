@@ -34,7 +34,7 @@ class MetricsRoutesTest {
 
     @BeforeEach
     void serve() throws IOException {
-        metrics = new Metrics("1.2.3", () -> now);
+        metrics = new Metrics("1.2.3", () -> now, () -> ClusterFixture.NOW.until(now).toNanos());
         server = Scrape.serve(metrics, root);
     }
 
