@@ -31,12 +31,21 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
     /// @throws OperatorException if a file system has too little space for everything written to it
     void requireSpace() throws IOException {
         var parts = new ArrayList<Part>();
-        parts.add(new Part(existing(file), bytes));
-        members.forEach(
-                member -> parts.add(new Part(existing(member), bytes + EtcdutlRestore.WAL_BYTES)));
+        parts.add(new Part(file, bytes));
+        members.forEach(member -> parts.add(new Part(member, bytes + EtcdutlRestore.WAL_BYTES)));
+        require(parts);
+    }
+
+    /// Like [#requireSpace], for one file of this size in each directory.
+    static void requireCopies(long bytes, List<Path> directories) throws IOException {
+        require(directories.stream().map(directory -> new Part(directory, bytes)).toList());
+    }
+
+    private static void require(List<Part> parts) throws IOException {
         var disks = new HashMap<FileStore, List<Part>>();
         for (var part : parts) {
-            disks.computeIfAbsent(Files.getFileStore(part.place()), _ -> new ArrayList<>())
+            disks.computeIfAbsent(
+                            Files.getFileStore(existing(part.place())), _ -> new ArrayList<>())
                     .add(part);
         }
         for (var together : disks.values()) {

@@ -86,9 +86,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
             var tool = tools.writer().apply(binaries, file);
             // Files left by a killed run must not count against the free space.
             cleanUp(tool, cluster.managedSpec(), placements);
-            copies(cluster.managedSpec(), placements, scratch, rebuilding.bytesMax())
-                    .requireSpace();
-            rebuilding.requireSpace(scratch, scratch);
+            requireSpace(plan, cluster.managedSpec(), scratch.directory());
             // On a rerun, now-15m would mean another point in time. Targets without a time are
             // resolved again, because the archive may have grown.
             if (plan.point().target().timed() && finalCheckpoint(cluster).isEmpty()) {
@@ -190,23 +188,27 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         }
     }
 
-    /// Leaves out members whose data an interrupted run has already installed.
-    private static DiskSpaceCheck copies(
-            ManagedSpec spec, List<Placement> placements, ScratchDirectory scratch, long bytes)
+    /// Checks the space on this machine. Leaves out members whose data an interrupted run has
+    /// already installed.
+    ///
+    /// @param scratch a directory on the disk of the new cluster's scratch directory
+    /// @throws OperatorException if a disk has too little space
+    public static void requireSpace(RestorePlan plan, ManagedSpec spec, Path scratch)
             throws IOException {
         var places = new ArrayList<Path>();
-        for (var placement : placements) {
+        for (var placement : Placement.initial(spec)) {
             var host = spec.host(placement.host()).orElseThrow();
             if (!host.local()) {
                 // The data for servers is prepared here, for one at a time.
-                if (!places.contains(scratch.directory())) {
-                    places.add(scratch.directory());
+                if (!places.contains(scratch)) {
+                    places.add(scratch);
                 }
             } else if (!Files.exists(host.localDataDir().resolve("member"))) {
                 places.add(RestoredData.near(host));
             }
         }
-        return new DiskSpaceCheck(bytes, scratch.directory(), places);
+        new DiskSpaceCheck(SnapshotRebuilder.bytesMax(plan), scratch, places).requireSpace();
+        SnapshotRebuilder.requireSpace(plan, scratch, scratch);
     }
 
     private void requireSameRestore(Cluster cluster) throws IOException {

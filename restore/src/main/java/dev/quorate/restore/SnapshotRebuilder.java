@@ -7,10 +7,10 @@ import dev.quorate.restore.rebuild.RestoreSource;
 import dev.quorate.restore.rebuild.StagedInputs;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 
 /// Fetches the inputs of a plan and writes the snapshot file. This is all of a restore to a file,
 /// and the first half of a restore into a cluster.
@@ -23,18 +23,19 @@ public record SnapshotRebuilder(RestoreSource source, RestorePlan plan, InstantS
 
     /// Returns an upper bound for the size of the file.
     public long bytesMax() {
+        return bytesMax(plan);
+    }
+
+    static long bytesMax(RestorePlan plan) {
         return (long) (plan.point().chain().rawBytes() * SPARE);
     }
 
+    /// Checks the space for [#writeTo]. The directories need not exist.
+    ///
     /// @throws dev.quorate.OperatorException if there is too little space for the inputs and the
     ///   output
-    void requireSpace(ScratchDirectory inputs, ScratchDirectory output) throws IOException {
-        long bytes = bytesMax();
-        boolean together =
-                Files.getFileStore(inputs.directory())
-                        .equals(Files.getFileStore(output.directory()));
-        inputs.requireSpace(together ? 2 * bytes : bytes);
-        output.requireSpace(bytes);
+    public static void requireSpace(RestorePlan plan, Path inputs, Path output) throws IOException {
+        DiskSpaceCheck.requireCopies(bytesMax(plan), List.of(inputs, output));
     }
 
     /// Writes the file and removes all temporary files.
@@ -50,7 +51,7 @@ public record SnapshotRebuilder(RestoreSource source, RestorePlan plan, InstantS
             throws IOException, InterruptedException {
         var chain = plan.point().chain();
         source.backups().requireDecryptable(chain.base().manifest());
-        requireSpace(inputs, output);
+        requireSpace(plan, inputs.directory(), output.directory());
         var began = clock.instant();
         try (var fetched = StagedInputs.fetch(source, chain, inputs, listener)) {
             var there = clock.instant();

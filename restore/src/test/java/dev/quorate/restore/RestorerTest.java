@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.RestoredData;
@@ -145,13 +144,12 @@ class RestorerTest {
     @Test
     void addsUpSpaceForDirectoriesOnOneFileSystem() throws IOException {
         var half = shelf.sized(50, Files.getFileStore(root).getUsableSpace() / 2);
-        var rebuilding =
-                new SnapshotRebuilder(archive(), plan(new RestoreTarget.Latest(), half), CLOCK);
-        var materials = ScratchDirectory.at(root.resolve("materials"));
-        var output = ScratchDirectory.at(root.resolve("output"));
+        var plan = plan(new RestoreTarget.Latest(), half);
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> rebuilding.requireSpace(materials, output))
+                .isThrownBy(() ->
+                        SnapshotRebuilder.requireSpace(
+                                plan, root.resolve("inputs"), root.resolve("output")))
                 .satisfies(
                         refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.SCRATCH_SPACE));
     }

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.OperatorException;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.HourlyHistory;
+import dev.quorate.backup.retention.Pruner;
+import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.fs.DirectoryStore;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
@@ -38,6 +43,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +79,9 @@ class SharedMachineIT {
             try {
                 dev.awaitArchived("before");
                 leaveFree(disk, RESERVE_BYTES + 20 * MIB);
+                // The WAL of a new member does not fit.
+                quorate.run("restore run -c dev --latest --as copy --dry-run".split(" "))
+                        .expectRefusal(6, "must stay free");
                 var away = Files.move(store, directory.resolve("away"));
 
                 writeUntilTheSpoolStops(dev.cluster());
@@ -89,10 +99,11 @@ class SharedMachineIT {
                 assertThat(store.resolve("dev/gaps")).doesNotExist();
                 assertOnlyARestoreMayUseTheReserve();
 
-                // A new archiver must download the last segment, and has no room for it.
+                // A new archiver has no room to download the last segment, and does without it.
                 daemon.kill();
                 daemon = dev.startDaemon();
-                await().atMost(DEADLINE).until(() -> dev.status().out().contains("SpoolFull"));
+                dev.awaitArchived("restarted");
+                assertThat(store.resolve("dev/gaps")).doesNotExist();
                 assertThat(member.handle().isAlive()).isTrue();
             } finally {
                 daemon.kill();
@@ -129,9 +140,47 @@ class SharedMachineIT {
                     .doesNotContain("--use-disk-reserve");
         }
         var restore = "restore run -c dev --latest --to-file " + directory.resolve("restored.db");
+        quorate.run((restore + " --dry-run").split(" ")).expectRefusal(6, "must stay free");
         assertThat(quorate.run((restore + " --yes").split(" ")).expect(6).err())
                 .contains(restore + " --use-disk-reserve");
         quorate.succeed((restore + " --yes --use-disk-reserve").split(" "));
+    }
+
+    @Test
+    void pruningInsideTheReserveDefersOnlyTheThinning() throws Exception {
+        var key = SigningKey.create();
+        var scratch = directory.resolve("scratch");
+        try (var _ = Volume.empty(scratch, 30 * MIB);
+                var store =
+                        new DirectoryStore(
+                                Files.createDirectory(directory.resolve("store")),
+                                StoreSettings.DEFAULT)) {
+            var work = Files.createDirectory(directory.resolve("work"));
+            var history =
+                    new HourlyHistory(
+                            store, "dev", key, work, Instant.parse("2026-03-01T23:00:00Z"));
+            history.pass(12);
+            var repository = BackupRepository.open(store, "dev").trusting(key.verifyingKey());
+            var policy = new RetentionPolicy(1, Duration.ofHours(6), 2, 0, 0);
+            var pruner =
+                    new Pruner(
+                                    repository,
+                                    repository.log(key.verifyingKey()),
+                                    key,
+                                    policy,
+                                    InstantSource.fixed(history.now()))
+                            .thinningIn(scratch);
+            leaveFree(scratch, MIB);
+
+            var result = pruner.execute(pruner.plan(), () -> {});
+
+            assertThat(result.backups())
+                    .contains(history.snapshots.getFirst())
+                    .doesNotContain(history.snapshots.get(7));
+            assertThat(result.corrupt())
+                    .isNotEmpty()
+                    .allMatch(problem -> problem.contains("must stay free"));
+        }
     }
 
     @Test

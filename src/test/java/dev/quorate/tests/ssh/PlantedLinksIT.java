@@ -160,6 +160,39 @@ class PlantedLinksIT {
     }
 
     @Test
+    void stagingLeavesRoomOnASeparateLogDisk() throws Exception {
+        Files.writeString(directory.resolve("script"), script("node.sh") + CALL);
+        var calls =
+                """
+                mkdir -p member/wal data log; echo new >member/wal/0.wal; tar -czf upload member
+                mount -t tmpfs none /run
+                mount -t tmpfs -o size=100m none log
+                sh script "$PWD/data" "$PWD/log/wal" '' stage b "$(sha256sum member/wal/0.wal)" <upload
+                """;
+
+        var run = shell().run(NAMESPACES + "sh -ec " + ShellText.quoted(calls));
+
+        assertThat(run.expect(1).err()).contains("not enough space in " + directory.resolve("log"));
+        assertThat(directory.resolve("data/quorate-staged-b")).doesNotExist();
+    }
+
+    @Test
+    void quarantinedDataIsNotCopiedWithoutItsLog() throws Exception {
+        Files.writeString(directory.resolve("script"), script("node.sh") + CALL);
+
+        var run =
+                shell().run(
+                                """
+                                mkdir -p data/quarantine-a/member/snap earlier/wal.quarantine-a.1
+                                ln -s "$PWD/earlier/wal.quarantine-a.1" data/quarantine-a/member/quorate-wal
+                                sh script "$PWD/data" "$PWD/moved/wal" '' copy_data quarantine-a >copy
+                                """);
+
+        assertThat(run.expect(1).err()).contains("moved/wal.quarantine-a.1 is missing");
+        assertThat(directory.resolve("copy")).isEmptyFile();
+    }
+
+    @Test
     void rebuildFollowsNoLink() throws Exception {
         var calls =
                 """

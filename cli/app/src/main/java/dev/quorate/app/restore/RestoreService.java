@@ -173,7 +173,17 @@ public record RestoreService(AppContext app, BackupScope scope) {
                     file + " already exists",
                     "choose another file name, or move the existing file");
         }
+        // The run first removes the files that a killed run has left there.
+        if (!Files.exists(stagingDirectory(file))) {
+            RestorePlan restore = plan.preview().inputs().plan();
+            SnapshotRebuilder.requireSpace(
+                    restore, sources.scratch().directory(), file.resolveSibling(""));
+        }
         return plan;
+    }
+
+    private static Path stagingDirectory(Path file) {
+        return file.resolveSibling("." + file.getFileName() + ".restoring");
     }
 
     private Plan planCluster(
@@ -193,6 +203,10 @@ public record RestoreService(AppContext app, BackupScope scope) {
         var begun = unfinished.filter(Unfinished::begun);
 
         var spec = begun.isPresent() ? begun.get().spec() : spec(cluster, sources, plan, progress);
+        // A resumed restore checks the space after it has removed the files of the interrupted run.
+        if (unfinished.isEmpty()) {
+            Restorer.requireSpace(plan, spec, app.stateRoot());
+        }
         app.checkSharing(spec, progress);
         new ServerCheck(app, new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(progress);
@@ -336,7 +350,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
         }
         var plan = planned.preview().inputs().plan();
         var sources = planned.sources();
-        var staging = ScratchDirectory.at(parent.resolve("." + file.getFileName() + ".restoring"));
+        var staging = ScratchDirectory.at(stagingDirectory(file));
         try (var transfer = progress.transfer()) {
             var partial = staging.newFile();
             var rebuilt =
