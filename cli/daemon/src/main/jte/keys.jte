@@ -18,7 +18,7 @@
     <div class="row">
       <h2>Prefixes</h2>
       <small>
-        ${usage.snapshot().map(each -> "Sizes are from the snapshot of %s UTC (%s ago).".formatted(TimeRange.second(each.takenAt()), Text.age(java.time.Duration.between(each.takenAt(), frame.now())))).orElse("")}
+        ${usage.snapshot().map(each -> "Sizes are from the snapshot of %s UTC (%s).".formatted(TimeRange.second(each.takenAt()), Text.ago(java.time.Duration.between(each.takenAt(), frame.now())))).orElse("")}
         ${usage.writesAt().map(time -> "Rates are averages over up to an hour, until " + TimeRange.second(time) + " UTC.").orElse("")}
       </small>
     </div>

@@ -142,4 +142,20 @@ public final class Text {
     private static boolean isBidirectional(int c) {
         return (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
     }
+
+    /// Formats the time since an event, such as `41m ago`. After a clock was set back, the result
+    /// is like `2h in the future`.
+    public static String ago(Duration elapsed) {
+        return isInTheFuture(elapsed) ? ageOfEvent(elapsed) : age(elapsed) + " ago";
+    }
+
+    /// Like [#ago], for a column of ages.
+    public static String ageOfEvent(Duration elapsed) {
+        return isInTheFuture(elapsed) ? age(elapsed.negated()) + " in the future" : age(elapsed);
+    }
+
+    /// An event may be recorded just after the reader has taken the time, or by another machine.
+    private static boolean isInTheFuture(Duration elapsed) {
+        return elapsed.toSeconds() < -30;
+    }
 }

@@ -105,7 +105,7 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
     }
 
     private String ago(Instant time) {
-        return Text.age(Duration.between(time, app().clock().instant())) + " ago";
+        return Text.ago(Duration.between(time, app().clock().instant()));
     }
 
     private void field(String name, String value) {

@@ -39,7 +39,8 @@ public final class BackupView {
                     new ArrayList<>(
                             List.of(
                                     backup.id(),
-                                    Text.age(Duration.between(backup.origin().takenAt(), now)),
+                                    Text.ageOfEvent(
+                                            Duration.between(backup.origin().takenAt(), now)),
                                     Long.toString(backup.origin().revision()),
                                     Long.toString(backup.contents().keys()),
                                     Text.size(backup.contents().rawBytes()),

@@ -35,7 +35,7 @@ final class DrillView {
     /// Formats a history that is not empty.
     static List<String> lines(DrillResult.History history) {
         var last = history.items().getFirst();
-        var age = Text.age(Duration.ofSeconds(history.lastAgeSeconds().orElseThrow()));
+        var age = Text.ago(Duration.ofSeconds(history.lastAgeSeconds().orElseThrow()));
         var table =
                 new Table(
                         "STARTED",
@@ -61,8 +61,8 @@ final class DrillView {
         var lines = new ArrayList<String>();
         lines.add(
                 last.passed()
-                        ? "Last drill passed %s ago".formatted(age)
-                        : "Last drill FAILED %s ago: %s"
+                        ? "Last drill passed %s".formatted(age)
+                        : "Last drill FAILED %s: %s"
                                 .formatted(age, Text.printable(last.problem().orElseThrow())));
         lines.add(recoveryTime(last));
         lines.addAll(kubernetes(last));

@@ -74,7 +74,7 @@ public final class ScheduleListCommand extends BaseCommand {
         for (var schedule : schedules) {
             var last =
                     schedule.lastSuccess()
-                            .map(run -> Text.age(Duration.between(run.endedAt(), now)) + " ago");
+                            .map(run -> Text.ago(Duration.between(run.endedAt(), now)));
             var next =
                     schedule.next()
                             .map(at ->

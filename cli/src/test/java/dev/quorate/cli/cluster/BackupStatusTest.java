@@ -168,6 +168,49 @@ class BackupStatusTest {
     }
 
     @Test
+    void timeFromAClockThatWasAheadDoesNotHideAStoppedArchive() throws Exception {
+        var shell = new Shell(directory.resolve("home"));
+        shell.register("dev");
+        try (var cluster = shell.environment().app().clusters().open("dev")) {
+            var start = cluster.record().createdAt();
+            var stoppedAt = start.plus(Duration.ofMinutes(10));
+            var now = start.plus(Duration.ofMinutes(30));
+            var newest = Optional.of(new RepositorySummary.Newest("id", 7, start, "hashkv", start));
+            var window =
+                    new RepositorySummary.Window(
+                            start, start.plus(Duration.ofHours(2)), 7, 9, List.of());
+            var summary =
+                    new RepositorySummary(
+                            1,
+                            now,
+                            newest,
+                            Optional.of(window),
+                            List.of(),
+                            0,
+                            Optional.empty(),
+                            false,
+                            "file:///store");
+            ArchiverHeartbeat.write(
+                    cluster.state(), archiver(Optional.empty(), Optional.of(stoppedAt)), "", now);
+
+            var recovery =
+                    new BackupStatus(
+                            cluster.spec(),
+                            start,
+                            true,
+                            newest,
+                            Optional.of(summary),
+                            ArchiverHeartbeat.read(cluster.state()),
+                            List.of(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            now);
+
+            assertThat(StatusView.recovery(recovery)).contains("to 20m ago", "RPO 20m");
+        }
+    }
+
+    @Test
     void revisionsRemovedByRetentionAreNotGaps() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");

@@ -245,11 +245,16 @@ public record BackupStatus(
 
     /// Returns the end of the recovery window, including changes archived since the last scan.
     public Optional<Instant> windowEnd() {
-        return window().map(window ->
-                usableArchive()
-                        .flatMap(ArchiverHeartbeat::currentAsOf)
-                        .filter(current -> current.isAfter(window.end()))
-                        .orElse(window.end()));
+        return window().map(this::endOf);
+    }
+
+    private Instant endOf(Window window) {
+        var archived = usableArchive().flatMap(ArchiverHeartbeat::currentAsOf);
+        // A time from a clock that was ahead would hide that the archive has stopped.
+        return Stream.concat(Stream.of(window.end()), archived.stream())
+                .filter(time -> !time.isAfter(now))
+                .max(Comparator.naturalOrder())
+                .orElse(window.end());
     }
 
     /// Returns why archiving fails, if it is enabled and should be running.
@@ -349,7 +354,7 @@ public record BackupStatus(
 
     /// Formats the time that has passed since `time`, such as `41m ago`.
     public String ago(Instant time) {
-        return Text.age(Duration.between(time, now)) + " ago";
+        return Text.ago(Duration.between(time, now));
     }
 
     @JsonValue
