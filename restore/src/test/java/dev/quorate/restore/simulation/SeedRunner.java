@@ -15,7 +15,6 @@ final class SeedRunner implements AutoCloseable {
 
     private final Path directory;
     private final Path template;
-    private final FastSignatures signatures = new FastSignatures();
 
     SeedRunner() throws IOException {
         // Durability is not needed here, and fsync is free on tmpfs.
@@ -95,7 +94,6 @@ final class SeedRunner implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        signatures.close();
         DurableFiles.deleteTree(directory);
     }
 }
