@@ -80,7 +80,7 @@ class SharedMachineIT {
                 dev.awaitArchived("before");
                 leaveFree(disk, RESERVE_BYTES + 20 * MIB);
                 // The WAL of a new member does not fit.
-                quorate.run("restore run -c dev --latest --as copy --dry-run".split(" "))
+                quorate.run("restore run -c dev --latest --as copy --local 1 --dry-run".split(" "))
                         .expectRefusal(6, "must stay free");
                 var away = Files.move(store, directory.resolve("away"));
 
