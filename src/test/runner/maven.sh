@@ -15,7 +15,7 @@ deadline=
 # class. After a silent minute, it prints what is running. Fails if a class has started and not finished.
 show_progress() {
     local total=$1 finished=0 line module='' compiled='' shown_at=$SECONDS message class seconds
-    local -A running=()
+    local -A running=() outcome=()
     local result='Tests run: ([0-9]+), Failures: [0-9]+, Errors: [0-9]+, Skipped: ([0-9]+)'
     # An exit code above 128 means that the read has timed out.
     while IFS= read -r -t 10 line || [ $? -gt 128 ]; do
@@ -27,18 +27,25 @@ show_progress() {
             message="  Compiling $module"
         elif [[ $line =~ \]\ Running\ (dev\.quorate[A-Za-z0-9.]+)$ ]]; then
             class=${BASH_REMATCH[1]##*.}
-            running[$class]=1
+            running[$class]=$((${running[$class]:-0} + 1))
         elif [[ $line =~ $result,\ Time\ elapsed:\ ([0-9]+).*\ in\ (dev\.quorate[A-Za-z0-9.]+)$ ]]; then
             seconds=${BASH_REMATCH[3]} class=${BASH_REMATCH[4]##*.}
+            if [[ $line = *'<<<'* ]]; then
+                outcome[$class]=failed
+            elif [ "${BASH_REMATCH[1]}" != "${BASH_REMATCH[2]}" ]; then
+                outcome[$class]=${outcome[$class]:-passed}
+            fi
+            # A parameterized class has a nested run for each argument.
+            running[$class]=$((${running[$class]:-1} - 1))
+            [ "${running[$class]}" = 0 ] || continue
             unset "running[$class]"
             finished=$((finished + 1))
-            if [[ $line = *'<<<'* ]]; then
-                message="  [$finished/$total] $class FAILED after ${seconds}s"
-            elif [[ $class = *IT && ${BASH_REMATCH[1]} = "${BASH_REMATCH[2]}" ]]; then
-                message="  [$finished/$total] $class was skipped"
-            elif [[ $class = *IT ]]; then
-                message="  [$finished/$total] $class passed in ${seconds}s"
-            fi
+            case ${outcome[$class]:-skipped}:$class in
+                failed:*) message="  [$finished/$total] $class FAILED after ${seconds}s" ;;
+                skipped:*IT) message="  [$finished/$total] $class was skipped" ;;
+                passed:*IT) message="  [$finished/$total] $class passed in ${seconds}s" ;;
+            esac
+            unset "outcome[$class]"
         elif [[ $line =~ $result$ && ${BASH_REMATCH[1]} != 0 && ${class:-} = *Test ]]; then
             message="  [$finished/$total] Unit tests in $module: ${BASH_REMATCH[1]} run"
         fi

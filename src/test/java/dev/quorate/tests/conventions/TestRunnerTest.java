@@ -1,5 +1,6 @@
 package dev.quorate.tests.conventions;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -32,7 +33,7 @@ class TestRunnerTest {
             done
             for class in ${classes//,/ }; do
                 [[ $class != *'#missing' ]] || continue
-                class=${class%#*} failures=0 skipped=0 detail=
+                class=${class%#*} tests=1 failures=0 skipped=0 detail=
                 echo "${class##*.}$seed" >>ran
                 echo "[INFO] Running $class"
                 case $(cat "${class##*.}" 2>/dev/null) in
@@ -40,8 +41,12 @@ class TestRunnerTest {
                     fails) failures=1 detail='<failure message="&#10;expected &quot;a&quot;"/>' ;;
                     skips) skipped=1 detail='<skipped message="no browser"/>' ;;
                     leaks) setsid sleep 600 >/dev/null 2>&1 & echo $! >leaked ;;
+                    parameterized)
+                        echo "[INFO] Running $class"
+                        echo "[INFO] Tests run: 1, Failures: 0, Errors: 0, Skipped: 0, Time elapsed: 3.1 s -- in $class"
+                        tests=0 ;;
                 esac
-                echo "[INFO] Tests run: 1, Failures: $failures, Errors: 0, Skipped: $skipped, Time elapsed: 7.2 s -- in $class"
+                echo "[INFO] Tests run: $tests, Failures: $failures, Errors: 0, Skipped: $skipped, Time elapsed: 7.2 s -- in $class"
                 mkdir -p "$reports"
                 cat >"$reports/TEST-$class.xml" <<XML
             <testsuite name="$class" time="7.2" tests="1" errors="0" skipped="$skipped" failures="$failures">
@@ -95,6 +100,15 @@ class TestRunnerTest {
 
         assertThat(takeClassesThatRan()).containsExactly("KeyTest", "FaultIT", "JourneyIT");
         assertThat(output).contains("expected \"a\"", "src/test/run FaultIT#works\n", "FAILED");
+    }
+
+    @Test
+    void reportsAParameterizedClassOnce() throws Exception {
+        write("JourneyIT", "parameterized");
+
+        assertThat(run("").expect(0).out())
+                .containsOnlyOnce("JourneyIT")
+                .contains("[3/3] JourneyIT passed in 7s");
     }
 
     @Test
