@@ -51,9 +51,10 @@ class KubeadmRescueIT {
             kubernetes.kubectl(node, "-n", "shop", "create", "configmap", "last");
             node.kill();
             var pages = new DatabasePages(node.varLib("etcd"));
-            pages.zeroContaining("/registry/configmaps/shop/prices-5");
-            pages.zeroContaining("/registry/secrets/shop/token");
-            pages.zeroContaining("/registry/clusterroles/cluster-admin");
+            pages.zeroContaining(
+                    "/registry/configmaps/shop/prices-5",
+                    "/registry/secrets/shop/token",
+                    "/registry/clusterroles/cluster-admin");
             pages.zeroMeta();
             node.start();
             await("etcd to fail")
