@@ -18,6 +18,9 @@ import java.util.stream.Stream;
 ///
 /// A key that took over a repository carries the keys that it replaced. Decide trust with
 /// [#accepts], which includes them; `equals` compares only the key itself.
+///
+/// The class has no `toString`, so that no message shows the fingerprint of an unverified key by
+/// accident. Error Prone's `ObjectToString` then fails the build if code prints a key itself.
 public final class VerifyingKey {
     /// The bytes before the curve point in the X.509 encoding (RFC 8410, 4).
     private static final byte[] X509_PREFIX = HexFormat.of().parseHex("302a300506032b6570032100");
@@ -109,11 +112,5 @@ public final class VerifyingKey {
     @Override
     public int hashCode() {
         return key.hashCode();
-    }
-
-    /// Leaves out the fingerprint, so that no message shows that of an unverified key by accident.
-    @Override
-    public String toString() {
-        return "VerifyingKey";
     }
 }

@@ -365,7 +365,10 @@ public final class ClusterRegistry {
             if (!stored.equals(key.verifyingKey())) {
                 throw ErrorCode.CLUSTER_EXISTS.error(
                         "cluster \"%s\" is registered with the signing key %s, not %s"
-                                .formatted(name, stored, key.verifyingKey()),
+                                .formatted(
+                                        name,
+                                        stored.fingerprint(),
+                                        key.verifyingKey().fingerprint()),
                         "pass the registered key, or set QUORATE_HOME to an empty directory");
             }
             state.write(spec);

@@ -241,7 +241,7 @@ public record AdoptionService(AppContext app) {
                         "the existing backups continue under a new signing key, with %s retention and encryption; a manager that still has the key %s stops writing"
                                 .formatted(
                                         found.spec().isPresent() ? "their earlier" : "the default",
-                                        found.earlier())));
+                                        found.earlier().fingerprint())));
         app.managerState().sharing().warning(spec).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
         var encrypted = !spec.backup().recipients().isEmpty();
@@ -393,7 +393,9 @@ public record AdoptionService(AppContext app) {
             record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
             if (takeover.isPresent()) {
                 // From here on, the earlier fingerprint may be outdated even if the backup fails.
-                progress.note("Created the signing key " + cluster.pki().signer().verifyingKey());
+                progress.note(
+                        "Created the signing key "
+                                + cluster.pki().signer().verifyingKey().fingerprint());
             }
             new ExternalBinaries(app, cluster)
                     .copyIfMissing(
