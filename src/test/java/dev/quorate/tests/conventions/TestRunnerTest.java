@@ -1,6 +1,5 @@
 package dev.quorate.tests.conventions;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
