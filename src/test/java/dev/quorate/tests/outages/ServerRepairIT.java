@@ -292,6 +292,8 @@ class ServerRepairIT {
 
     @Test
     void readsItsOptionsFromTheFileAndEndsItsSshProcessesWhenStopped() throws Exception {
+        // Earlier tests leave idle connections to this host, which are not the daemon's to end.
+        fleet.host(1).succeed("pkill -f '^sshd(-session)?: ops' || true");
         fleet.create(quorate, "prod", 1, 1, NO_BACKUPS);
         Files.writeString(
                 quorate.stateRoot().resolve("daemon.yaml"), "listen: off\nlogFormat: json\n");

@@ -174,6 +174,16 @@ public final class MemberHosts {
     /// @throws OperatorException [Failure#REFUSED] if the host is not free
     public static void requireVacant(ClusterView view, String host, String cluster) {
         var at = view.host(host).orElseThrow();
+        if (!at.reachable()) {
+            throw ErrorCode.HOST_UNREACHABLE
+                    .error(
+                            "cannot check whether host %s is free: %s"
+                                    .formatted(host, at.inspectionError()),
+                            at.spec().local()
+                                    ? "quorate cluster status -c " + cluster
+                                    : "quorate host check -c " + cluster)
+                    .as(Failure.REFUSED);
+        }
         if (!at.vacant()) {
             throw occupied(host, occupant(at), cluster);
         }
@@ -196,9 +206,7 @@ public final class MemberHosts {
     }
 
     private static String occupant(HostView at) {
-        if (!at.reachable()) {
-            return "it is unreachable";
-        }
+
         if (at.foreignCluster().isPresent()) {
             return at.foreignCluster().get().describe();
         }
