@@ -59,7 +59,6 @@
         <logback.version>1.6.6</logback.version>
         <prometheus.version>1.10.0</prometheus.version>
         <junit.version>6.1.3</junit.version>
-        <memoryfilesystem.version>2.8.2</memoryfilesystem.version>
         <netty.version>4.2.20.Final</netty.version>
         <nullaway.version>0.13.8</nullaway.version>
         <picocli.version>4.7.7</picocli.version>

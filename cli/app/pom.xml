@@ -30,12 +30,6 @@
             <artifactId>jte-runtime</artifactId>
         </dependency>
         <!-- Holds the state directory of service tests. -->
-        <dependency>
-            <groupId>com.github.marschall</groupId>
-            <artifactId>memoryfilesystem</artifactId>
-            <version>${memoryfilesystem.version}</version>
-            <scope>test</scope>
-        </dependency>
     </dependencies>
 
     <build>

@@ -34,8 +34,8 @@ tests:
   - name: QuorateNoFailureTolerance
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="NoFailureTolerance", severity="degraded"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="NoFailureTolerance", severity="degraded"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="NoFailureTolerance", severity="degraded"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="NoFailureTolerance", severity="degraded"}', values: 0+0x20}
     alert_rule_test:
       - {eval_time: 0m, alertname: QuorateNoFailureTolerance, exp_alerts: []}
       - eval_time: 5m
@@ -64,8 +64,8 @@ tests:
   - name: QuorateDataMismatch
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="DataMismatch", severity="degraded"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="DataMismatch", severity="degraded"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="DataMismatch", severity="degraded"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="DataMismatch", severity="degraded"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateDataMismatch
@@ -78,9 +78,9 @@ tests:
   - name: QuorateClusterReplaced
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="NewLineage", severity="warning"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="empty", type="HistoryLost", severity="critical"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="NewLineage", severity="warning"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="NewLineage", severity="warning"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="empty", reason="HistoryLost", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="NewLineage", severity="warning"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateClusterReplaced
@@ -98,8 +98,8 @@ tests:
   - name: QuorateBackupsDiverged
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="HistoryForked", severity="critical"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="ArchiveMismatch", severity="critical"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="HistoryForked", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="ArchiveMismatch", severity="critical"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateBackupsDiverged
@@ -127,8 +127,8 @@ tests:
   - name: QuorateNotMonitored
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="NotMonitored", severity="critical"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="NotMonitored", severity="critical"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="NotMonitored", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="NotMonitored", severity="critical"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateNotMonitored
@@ -141,8 +141,8 @@ tests:
   - name: QuorateStateUnavailable
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="StateUnavailable", severity="warning"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="StateUnavailable", severity="warning"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="StateUnavailable", severity="warning"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="StateUnavailable", severity="warning"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateStateUnavailable
@@ -244,8 +244,8 @@ tests:
   - name: QuorateBackupsMissing
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="BackupsMissing", severity="critical"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="BackupsMissing", severity="critical"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="BackupsMissing", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="BackupsMissing", severity="critical"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateBackupsMissing
@@ -258,8 +258,8 @@ tests:
   - name: QuorateSpoolFull
     interval: 1m
     input_series:
-      - {series: 'quorate_cluster_condition{cluster="bad", type="SpoolFull", severity="critical"}', values: 1x20}
-      - {series: 'quorate_cluster_condition{cluster="good", type="SpoolFull", severity="critical"}', values: 0+0x20}
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="SpoolFull", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="SpoolFull", severity="critical"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateSpoolFull

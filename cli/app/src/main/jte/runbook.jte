@@ -1,3 +1,4 @@
+@import dev.quorate.manager.spec.Capability
 @import dev.quorate.Text
 @import dev.quorate.backup.inspect.ShellText
 @import java.time.Duration
@@ -49,7 +50,7 @@ Generated ${Text.time(facts.at())} by Quorate ${facts.toolVersion()}. Regenerate
 | Escrow recipients | ${String.join(", ", backup.escrow())} |
 @endif
 
-@if(facts.spec().external().isEmpty())
+@if(facts.spec().can(Capability.PROVISION))
 | Host | Address | Client port | Peer port | Data directory |
 |---|---|---|---|---|
 @for(var host : facts.spec().hosts())
@@ -70,10 +71,10 @@ quorate cluster status -c ${name}
 quorate backup list -c ${name}${book.storeOverride()}
 ```
 
-@if(facts.spec().external().isEmpty())
+@if(facts.spec().can(Capability.PROVISION))
 @template.managed(book)
-@elseif(facts.spec().external().get().statefulSet().isPresent())
-@template.statefulSet(book, facts.spec().external().get().statefulSet().get())
+@elseif(facts.spec().requireExternal().statefulSet().isPresent())
+@template.statefulSet(book, facts.spec().requireExternal().statefulSet().get())
 @else
 @template.external(book)
 @endif

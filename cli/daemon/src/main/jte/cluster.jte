@@ -19,7 +19,7 @@
           !{var condition = incident.first();}
           <div class="notice stack ${Mark.of(condition).color}">
             <p>
-              @template.state(Mark.of(condition), condition.type().text()) ${Text.printable(incident.summary())}
+              @template.state(Mark.of(condition), condition.reason().text()) ${Text.printable(incident.summary())}
               <small>${condition.severity().text()}${condition.since().map(time -> ", since " + TimeRange.second(time)).orElse("")}</small>
             </p>
             @if(incident.impact().isPresent())<p><strong>Impact:</strong> ${incident.impact().get()}</p>@endif

@@ -46,7 +46,7 @@ public record Deadline(Stopwatch since, Duration timeout) {
             if (expired()) {
                 return false;
             }
-            pause(interval);
+            since.clock().pause(interval);
         }
         return true;
     }

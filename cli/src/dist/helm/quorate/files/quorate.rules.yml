@@ -20,7 +20,7 @@ groups:
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#quorum-is-lost"
       - alert: QuorateNoFailureTolerance
-        expr: quorate_cluster_condition{type="NoFailureTolerance"} == 1
+        expr: quorate_cluster_condition{reason="NoFailureTolerance"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -36,21 +36,21 @@ groups:
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-member-is-down"
       - alert: QuorateDataMismatch
-        expr: quorate_cluster_condition{type="DataMismatch"} == 1
+        expr: quorate_cluster_condition{reason="DataMismatch"} == 1
         labels: {severity: critical}
         annotations:
           summary: "A member of {{ $labels.cluster }} has different data than the others."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-reports-corruption"
       - alert: QuorateClusterReplaced
-        expr: quorate_cluster_condition{type=~"NewLineage|HistoryLost"} == 1
+        expr: quorate_cluster_condition{reason=~"NewLineage|HistoryLost"} == 1
         labels: {severity: "{{ $labels.severity }}"}
         annotations:
           summary: "Cluster {{ $labels.cluster }} was restored or re-created outside Quorate."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
       - alert: QuorateBackupsDiverged
-        expr: quorate_cluster_condition{type=~"HistoryForked|MinorityServing|ArchiveMismatch"} == 1
+        expr: quorate_cluster_condition{reason=~"HistoryForked|MinorityServing|ArchiveMismatch"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The backups of {{ $labels.cluster }} contradict each other or the cluster."
@@ -65,14 +65,14 @@ groups:
           description: "Run: quorate daemon status"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-refuses-to-repair"
       - alert: QuorateNotMonitored
-        expr: quorate_cluster_condition{type="NotMonitored"} == 1
+        expr: quorate_cluster_condition{reason="NotMonitored"} == 1
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.cluster }} has not been probed for a minute. Check the daemon log."
           description: "Run: quorate daemon status"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
       - alert: QuorateStateUnavailable
-        expr: quorate_cluster_condition{type="StateUnavailable"} == 1
+        expr: quorate_cluster_condition{reason="StateUnavailable"} == 1
         labels: {severity: warning}
         annotations:
           summary: "The daemon of {{ $labels.cluster }} cannot reach its state. Repairs and scheduled jobs are suspended."
@@ -124,14 +124,14 @@ groups:
           description: "Run: quorate backup now -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
       - alert: QuorateBackupsMissing
-        expr: quorate_cluster_condition{type="BackupsMissing"} == 1
+        expr: quorate_cluster_condition{reason="BackupsMissing"} == 1
         labels: {severity: critical}
         annotations:
           summary: "Backups of {{ $labels.cluster }} were deleted or overwritten outside Quorate."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
       - alert: QuorateSpoolFull
-        expr: quorate_cluster_condition{type="SpoolFull"} == 1
+        expr: quorate_cluster_condition{reason="SpoolFull"} == 1
         labels: {severity: critical}
         annotations:
           summary: "Archiving of {{ $labels.cluster }} has stopped, because the spool is full."

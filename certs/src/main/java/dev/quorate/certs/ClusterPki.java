@@ -210,7 +210,10 @@ public final class ClusterPki {
     /// @throws OperatorException if the name is not a valid file name, or the CA has expired
     public KeyPairDirectory issueClient(String client, Duration validity, Instant now)
             throws IOException {
-        return issueClient(client, user(client), validity, now);
+        // etcd enables authentication only if `root` exists, and then never takes its role away
+        // (`server/auth/store.go`, 3.4 to 3.7). So `auth enable` cannot lock Quorate out.
+        String user = client.equals(OWN_CLIENT) ? "root" : user(client);
+        return issueClient(client, user, validity, now);
     }
 
     /// Returns `root` if that is the common name of the client's current certificate, so that

@@ -10,12 +10,13 @@ import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.DataSource;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.restore.install.EtcdutlRestore;
+import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.verify.RestoreVerification;
 import dev.quorate.restore.verify.RestoreVerifier;
 
@@ -32,6 +33,7 @@ import java.util.Optional;
 public final class SnapshotSource implements DataSource, Closeable {
     private final Cluster cluster;
     private final EtcdBinaries binaries;
+    private final RestoreTool tool;
 
     /// Has a temporary name until [#keep], so that the file of a killed command is cleaned up.
     private Path file;
@@ -42,9 +44,11 @@ public final class SnapshotSource implements DataSource, Closeable {
     private Optional<RestoreVerification> verification = Optional.empty();
 
     /// Opens the snapshot that was kept for the record's incarnation. It may not exist.
-    public SnapshotSource(Cluster cluster, EtcdBinaries binaries) throws IOException {
+    public SnapshotSource(Cluster cluster, EtcdBinaries binaries, RestoreTool tool)
+            throws IOException {
         this.cluster = cluster;
         this.binaries = binaries;
+        this.tool = tool;
         this.file = cluster.state().snapshot(cluster.record().incarnation());
     }
 
@@ -71,8 +75,8 @@ public final class SnapshotSource implements DataSource, Closeable {
                 Optional.of(source.writeTo(file, scratch, scratch, transfer).snapshot().rebuilt());
     }
 
-    private EtcdutlRestore tool() {
-        return new EtcdutlRestore(binaries, file);
+    private RestoredData tool() {
+        return tool.forSnapshot(binaries, file);
     }
 
     @Override

@@ -8,10 +8,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
@@ -75,7 +76,10 @@ class RestorerTest {
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("again", 1, EtcdVersion.DEFAULT, root.resolve("data"));
         cluster =
-                new ClusterRegistry(ManagerState.open(root.resolve("home")), CLOCK, new Random(1))
+                new ClusterRegistry(
+                                ManagerState.open(root.resolve("home")),
+                                ClusterConnector.system(CLOCK),
+                                new Random(1))
                         .prepare(spec, "dev/x@40", Optional.empty());
     }
 

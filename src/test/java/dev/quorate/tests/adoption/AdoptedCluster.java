@@ -101,7 +101,7 @@ public final class AdoptedCluster {
     }
 
     List<String> conditions() {
-        return status("-o", "json").json().path("conditions").findValuesAsString("type");
+        return status("-o", "json").json().path("conditions").findValuesAsString("reason");
     }
 
     static String[] adopt(List<String> flags, Path store, String... more) {

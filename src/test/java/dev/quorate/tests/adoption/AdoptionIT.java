@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.repository.Stores;
@@ -413,18 +413,23 @@ class AdoptionIT {
         try (var etcd = etcd(Transport.PLAIN)) {
             var prod = new AdoptedCluster(quorate, etcd, directory);
             var address = new StoreAddress.Directory(store);
-            var app = new AppContext(quorate.environment(), InstantSource.system());
+            var services = Services.system(quorate.environment(), InstantSource.system());
             var often =
                     ArchiveSettings.DEFAULT
                             .withFlush(Duration.ofMillis(100), 1 << 20)
                             .withPolling(Duration.ofMillis(20), Duration.ofMillis(20));
-            try (var cluster = app.open("prod");
+            try (var cluster = services.clusters().open("prod");
                     var opened = Stores.open(address);
                     var archiving =
                             ClusterArchiver.of(
                                     cluster,
                                     new ClusterArchiver.Context(
-                                            opened, address, "test", "test", () -> {}, app.clock()),
+                                            opened,
+                                            address,
+                                            "test",
+                                            "test",
+                                            () -> {},
+                                            services.ports().clock()),
                                     often);
                     var thread = Executors.newSingleThreadExecutor()) {
                 var running =

@@ -48,7 +48,7 @@ class ExternalCertificatesIT {
     private static void expectInvalid(AdoptedCluster prod, String problem) {
         var status = prod.status("-o", "json").expect(10).json();
         var first = status.path("conditions").path(0);
-        assertThat(first.path("type").asString()).isEqualTo("CertificateInvalid");
+        assertThat(first.path("reason").asString()).isEqualTo("CertificateInvalid");
         assertThat(first.path("message").asString()).contains(problem);
         assertThat(status.path("next").asString())
                 .contains("with the tool that issued it")

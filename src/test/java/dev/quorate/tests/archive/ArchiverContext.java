@@ -1,5 +1,6 @@
 package dev.quorate.tests.archive;
 
+import dev.quorate.Clock;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.Archiver;
 import dev.quorate.backup.archiver.ArchiverSetup;
@@ -13,7 +14,6 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.state.directory.StoredClusterState;

@@ -2,6 +2,7 @@ package dev.quorate.tests.bench;
 
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -80,7 +81,11 @@ final class FakeFleet {
                                         MEMBERS,
                                         EtcdVersion.DEFAULT,
                                         stateRoot.root().resolve("data").resolve(name)));
-        var clusters = new ClusterRegistry(stateRoot, InstantSource.system(), new SecureRandom());
+        var clusters =
+                new ClusterRegistry(
+                        stateRoot,
+                        ClusterConnector.system(InstantSource.system()),
+                        new SecureRandom());
         try (var cluster = clusters.prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
             for (int i = 0; i < MEMBERS; i++) {

@@ -3,7 +3,7 @@ package dev.quorate.tests.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
-import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.install.EtcdReleases;
@@ -251,7 +251,8 @@ final class CrashSweep {
         var until = System.nanoTime() + DEADLINE.toNanos();
         try (var watcher =
                 ClusterReconciler.create(
-                        Cluster.open(stateRoot, stateRoot.cluster(healed).orElseThrow(), clock)
+                        ClusterConnector.system(clock)
+                                .open(stateRoot, stateRoot.cluster(healed).orElseThrow())
                                 .context(),
                         alone(),
                         version -> releases.obtain(version, _ -> {}))) {

@@ -125,6 +125,8 @@ final class ArchitectureRules {
                         name -> List.copyOf(MANAGER_USES.getOrDefault(name, Set.of()))));
         rules.put("core services do not use features", coreUsesNoFeatures());
         rules.put("services are wired in one place", servicesAreWired());
+        rules.put("recovery and status use only ports", usesOnlyPorts());
+        rules.put("the kind of cluster is decided once", kindIsDecidedOnce());
         rules.put("app does not use the terminal", appUsesNoTerminal());
         // The demo and the start-up training set up scratch clusters of their own.
         rules.put(
@@ -238,7 +240,7 @@ final class ArchitectureRules {
                 .resideInAnyPackage(
                         Stream.concat(
                                         Stream.of("dev.quorate.app"),
-                                        APP_CORE.stream().map("dev.quorate.app."::concat))
+                                        APP_CORE.stream().map("dev.quorate.app.%s.."::formatted))
                                 .toArray(String[]::new))
                 .should(
                         use(
@@ -273,7 +275,7 @@ final class ArchitectureRules {
                                                         .anyMatch(type ->
                                                                 type.getSimpleName()
                                                                         .matches(
-                                                                                "AppContext|(?!Automation).*Service"))));
+                                                                                "Clusters|Repositories|(?!Automation).*Service"))));
     }
 
     /// The layer and library rules already keep picocli and `cli.command.Terminal` out of `app`.
@@ -387,13 +389,15 @@ final class ArchitectureRules {
         return noClasses().that(arePure()).should().accessTargetWhere(nondeterministic);
     }
 
-    /// Selects the planner, the retention policy and the records of a spec. `Pruner` applies a
-    /// retention plan and `ArchiveReplay` reads backups for it, so they are not pure.
+    /// Selects the planner, the status rules, the retention policy and the records of a spec.
+    /// `Pruner` applies a retention plan and `ArchiveReplay` reads backups for it, so they are not
+    /// pure.
     private static DescribedPredicate<JavaClass> arePure() {
         return DescribedPredicate.describe(
                 "are pure",
                 type ->
-                        isIn(type, PLAN)
+                        isIn(type, "dev.quorate.app.status.rules")
+                                || isIn(type, PLAN)
                                 || (isIn(type, "dev.quorate.backup.retention")
                                         && !type.getName().contains(".Pruner")
                                         && !type.getName().contains(".ArchiveReplay"))
@@ -436,5 +440,38 @@ final class ArchitectureRules {
                 }
             }
         };
+    }
+
+    private static ArchRule usesOnlyPorts() {
+        return noClasses()
+                .that()
+                .resideInAnyPackage("dev.quorate.app.recovery", "dev.quorate.app.status..")
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "bypasses a port",
+                                access ->
+                                        access.getTarget()
+                                                .getFullName()
+                                                .matches(
+                                                        ".*\\.((Grpc\\w+|KeyValueClient|Stores|EtcdutlRestore|EtcdReleases|Ports)\\..*|ClusterConnector\\.system.*|Deadline\\.(after|pause)\\([^,]*|Stopwatch\\.start\\(\\)|Instant\\.now.*)")));
+    }
+
+    /// The listed classes open or adopt a cluster, or need the settings of an external one. All
+    /// others ask for a `Capability`.
+    private static ArchRule kindIsDecidedOnce() {
+        return noClasses()
+                .that()
+                .resideOutsideOfPackages("dev.quorate.manager.spec..", "dev.quorate.app.adoption")
+                .and()
+                .haveNameNotMatching(
+                        ".*\\.(Cluster|ClusterRegistry|CertificateValidity|SharedStateCheck|ControlPlaneBackup|EscrowDifferences|DrRecoverQuorumCommand|Nodes|RestoreAnnotation)")
+                .should()
+                .accessTargetWhere(
+                        DescribedPredicate.describe(
+                                "asks for the kind of cluster",
+                                access ->
+                                        access.getTargetOwner().getSimpleName().endsWith("Spec")
+                                                && access.getName().matches("external|managed")));
     }
 }

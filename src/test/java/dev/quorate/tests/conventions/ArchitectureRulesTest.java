@@ -62,6 +62,15 @@ class ArchitectureRulesTest {
                             "dev.quorate.app.status.Upward",
                             "class Upward { dev.quorate.app.jobs.Builder up; }"),
                     planted(
+                            "recovery and status use only ports",
+                            "dev.quorate.app.recovery.Timed",
+                            "class Timed { Object o = java.time.Instant.now(); }"),
+                    planted(
+                            "the kind of cluster is decided once",
+                            "dev.quorate.backup.Asker",
+                            "class Asker { interface Spec { Object external(); } Object o(Spec s) {"
+                                    + " return s.external(); } }"),
+                    planted(
                             "services are wired in one place",
                             "dev.quorate.app.jobs.Builder",
                             "public class Builder { static class AService { AService(AService"

@@ -18,9 +18,9 @@ import dev.quorate.app.backup.WindowInfo;
 import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.jobs.ScheduleService;
-import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.ClusterSummary;
 import dev.quorate.app.status.DaemonStatus;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.ClusterSummary;
 
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;

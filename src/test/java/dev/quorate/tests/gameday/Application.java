@@ -1,134 +1,53 @@
 package dev.quorate.tests.gameday;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.tests.fixture.RecordingWriter;
 
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 
-/// The cluster's client. It has its own certificate, writes to every host all the time, and knows
-/// the revision of each acknowledged write.
-final class Application implements AutoCloseable {
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
-
-    private final List<Endpoint> endpoints;
-    private final ClientCredentials tls;
-    private final RecordingWriter writer;
-    private final Map<String, Long> written = new HashMap<>();
+/// The cluster's client. It writes all the time, and knows the revision of each acknowledged write.
+public abstract class Application implements AutoCloseable {
     private final LossAudit audit = new LossAudit();
 
-    /// @param certificate the directory that `certs issue` wrote
-    Application(Site site, Path certificate) {
-        endpoints = site.hosts().stream().map(site::endpoint).toList();
-        tls =
-                ClientCredentials.mutualTls(
-                        certificate.resolve("ca.pem"),
-                        certificate.resolve("cert.pem"),
-                        certificate.resolve("key.pem"));
-        writer = RecordingWriter.to(endpoints, tls);
-    }
-
-    ClientCredentials tls() {
-        return tls;
-    }
-
-    /// Reconnects, with the current certificate, and waits for more acknowledged writes.
-    void awaitProgress() {
-        writer.reconnect();
-        writer.awaitProgress();
-    }
+    /// Waits for more acknowledged writes.
+    public abstract void awaitProgress();
 
     /// Writes to each host that serves now, so that any later replacement of its data is noticed.
-    void writeWherePossible() throws InterruptedException {
-        writer.reconnect();
-        writeTo(endpoints);
-    }
+    public abstract void writeWherePossible() throws InterruptedException;
 
     /// Writes to each of these hosts, and returns the last acknowledged revision, or 0.
-    long writeTo(List<Endpoint> hosts) throws InterruptedException {
-        long revision = 0;
-        for (var endpoint : hosts) {
-            try (var client = KeyValueClient.of(List.of(endpoint), tls, Duration.ofSeconds(1))) {
-                revision = Math.max(revision, put(client, new byte[1]));
-            } catch (EtcdException _) {
-                // Only acknowledged writes count.
-            }
-        }
-        return revision;
-    }
+    public abstract long writeTo(List<Endpoint> hosts) throws InterruptedException;
 
-    void write(byte[] value) throws EtcdException, InterruptedException {
-        try (var client = KeyValueClient.of(endpoints, tls, DEADLINE)) {
-            put(client, value);
-        }
-    }
+    public abstract void write(byte[] value) throws EtcdException, InterruptedException;
 
-    private long put(KeyValueClient client, byte[] value)
-            throws EtcdException, InterruptedException {
-        var key = "direct/" + UUID.randomUUID();
-        long revision = client.put(key, value);
-        written.put(key, revision);
-        return revision;
-    }
+    public abstract void compact() throws EtcdException, InterruptedException;
 
-    private Map<String, Long> acknowledged() {
-        var all = new HashMap<>(written);
-        all.putAll(writer.revisions());
-        return all;
-    }
+    /// Returns the revision of each acknowledged key.
+    public abstract Map<String, Long> acknowledged();
 
-    long revision() {
+    /// Returns the revision of each key in the cluster.
+    public abstract Map<String, Long> present();
+
+    public long revision() {
         return acknowledged().values().stream().reduce(0L, Math::max);
     }
 
-    LossAudit audit() {
+    public LossAudit audit() {
         return audit;
     }
 
     /// Asserts that every acknowledged write is present, or that a confirmed plan announced its
     /// loss.
-    void verify() {
+    public void verify() {
         awaitProgress();
-        var acknowledged = acknowledged();
-        var present =
-                await("a linearizable read")
-                        .atMost(DEADLINE)
-                        .pollDelay(Duration.ZERO)
-                        .pollInSameThread()
-                        .ignoreException(EtcdException.class)
-                        .until(this::read, _ -> true);
-        assertThat(audit.unannounced(acknowledged, present))
+        assertThat(audit.unannounced(acknowledged(), present()))
                 .as("revisions that were lost without an announcement")
                 .isEmpty();
     }
 
-    private Map<String, Long> read() throws EtcdException, InterruptedException {
-        var present = new HashMap<String, Long>();
-        try (var client = KeyValueClient.of(endpoints, tls, DEADLINE)) {
-            for (var prefix : List.of("writer/", "direct/")) {
-                client.list(prefix, 0)
-                        .forEach(entry ->
-                                present.put(
-                                        new String(entry.key(), StandardCharsets.UTF_8),
-                                        entry.modRevision()));
-            }
-        }
-        return present;
-    }
-
     @Override
-    public void close() {
-        writer.close();
-    }
+    public abstract void close();
 }

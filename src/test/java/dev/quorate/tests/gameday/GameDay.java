@@ -7,15 +7,13 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.MemberProcess;
-import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.gameday.Scenario.Disaster;
 import dev.quorate.tests.gameday.Scenario.Kind;
 import dev.quorate.tests.gameday.Scenario.Step;
 import dev.quorate.tests.gameday.Scenario.Timing;
-import dev.quorate.tests.servers.Fleet;
+
+import tools.jackson.databind.JsonNode;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +28,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /// Plays one scenario on a real cluster named `prod`.
-final class GameDay implements AutoCloseable {
+public final class GameDay implements AutoCloseable {
     private static final String BACKUP_KEY =
             "AGE-SECRET-KEY-1GFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPYYSJZGFPQ4EGAEX";
     private static final String ESCROW_KEY =
@@ -41,7 +39,7 @@ final class GameDay implements AutoCloseable {
     private final Scenario scenario;
     private final Site site;
     private final Manager manager;
-    private final ManagedCluster cluster;
+
     private final Path root;
     private final Path store;
     private final Path identity;
@@ -61,13 +59,12 @@ final class GameDay implements AutoCloseable {
     /// Creates the cluster, and takes its first backup.
     ///
     /// @param root a directory for everything that survives the manager
-    GameDay(Scenario scenario, Site site, Quorate quorate, Manager manager, Path root)
-            throws Exception {
+    public GameDay(Scenario scenario, Site site, Manager manager, Path root) throws Exception {
         this.scenario = scenario;
         this.site = site;
         this.manager = manager;
         this.root = root;
-        cluster = quorate.cluster("prod", Fleet.VERSION);
+
         random = new SplittableRandom(scenario.seed()).split();
         store = Files.createDirectory(root.resolve("store"));
         identity = Files.writeString(root.resolve("identity.txt"), BACKUP_KEY);
@@ -79,18 +76,19 @@ final class GameDay implements AutoCloseable {
         if (scenario.encrypted()) {
             spec += "    encryption: %s\n".formatted(recipients(identity));
         }
-        quorate.succeed(
-                "cluster",
-                "create",
-                "prod",
-                "--yes",
-                "-f",
-                Files.writeString(root.resolve("prod.yaml"), spec).toString());
+        manager.run(
+                        List.of(
+                                "cluster",
+                                "create",
+                                "prod",
+                                "-f",
+                                Files.writeString(root.resolve("prod.yaml"), spec).toString()))
+                .expect(0);
         if (!(site instanceof Site.Units)) {
             issueCertificate();
         }
-        quorate.succeed("backup", "now", "-c", "prod");
-        var signer = ClusterPki.open(cluster.directory().resolve("pki")).signer();
+        manager.run(List.of("backup", "now", "-c", "prod")).expect(0);
+        var signer = ClusterPki.open(storedSpec().resolveSibling("pki")).signer();
         knowledge.put("--trust FINGERPRINT", signer.verifyingKey().fingerprint());
         knowledge.put("--store URL", "file://" + store);
         knowledge.put("--identity FILE", identity.toString());
@@ -99,7 +97,7 @@ final class GameDay implements AutoCloseable {
         if (scenario.daemon()) {
             manager.startDaemon();
         }
-        application = new Application(site, root.resolve("client"));
+        application = site.connect(root.resolve("client"));
     }
 
     private static String recipients(Path identity) throws IOException {
@@ -107,7 +105,7 @@ final class GameDay implements AutoCloseable {
     }
 
     /// Returns a summary of the outcome.
-    String play() throws Exception {
+    public String play() throws Exception {
         for (var i = 0; i < scenario.history().size(); i++) {
             if (i == scenario.copiedAt()) {
                 manager.copyState(root.resolve("copy"));
@@ -150,12 +148,7 @@ final class GameDay implements AutoCloseable {
                 yield "";
             }
             case COMPACT -> {
-                new Etcdctl(cluster.programs(), application.tls())
-                        .run(
-                                cluster.endpoints().getFirst(),
-                                "",
-                                "compaction",
-                                "" + application.revision());
+                application.compact();
                 yield "";
             }
             case BACKUP -> "backup now -c prod --wait";
@@ -173,8 +166,7 @@ final class GameDay implements AutoCloseable {
             case REPLACE ->
                     "member replace %s -c prod --wait"
                             .formatted(
-                                    Scenario.pick(
-                                            random, ManagedCluster.each(cluster.status(), "name")));
+                                    Scenario.pick(random, ManagedCluster.each(status(), "name")));
             case SCALE -> {
                 int size = voters == 5 ? 3 : 5;
                 voters = forKill ? 3 : size;
@@ -208,15 +200,15 @@ final class GameDay implements AutoCloseable {
         };
     }
 
-    private String identity() {
+    public String identity() {
         return scenario.encrypted() ? " --identity " + identity : "";
     }
 
     private Path storedSpec() {
-        return cluster.directory().resolve("cluster.yaml");
+        return manager.stateRoot().resolve("clusters/prod/cluster.yaml");
     }
 
-    private void issueCertificate() throws IOException {
+    private void issueCertificate() throws IOException, InterruptedException {
         var issued = root.resolve("issued");
         manager.run(
                         List.of(
@@ -235,14 +227,14 @@ final class GameDay implements AutoCloseable {
         }
     }
 
-    private CommandRun succeed(String command) {
+    public CommandRun succeed(String command) throws IOException, InterruptedException {
         var run = run(List.of(command.split(" ")));
         assertThat(run.exitCode()).as("exit code of quorate " + command).isIn(0, 3);
         return run;
     }
 
     /// Runs a command. What it printed before its prompt is a confirmed plan.
-    private CommandRun run(List<String> command) {
+    public CommandRun run(List<String> command) throws IOException, InterruptedException {
         long revision = application.revision();
         var run = manager.run(command);
         int prompt = run.err().indexOf("Type the cluster name to confirm: ");
@@ -298,12 +290,12 @@ final class GameDay implements AutoCloseable {
 
     /// Returns the survivor's data directory.
     private Path cutPower() throws Exception {
-        var local = (Site.Local) site;
-        var oldest = ManagedCluster.each(cluster.status(), "host").getFirst();
+
+        var oldest = ManagedCluster.each(status(), "host").getFirst();
         int survivor = Integer.parseInt(oldest.substring(1));
-        var process = MemberProcess.on(local.directory(survivor)).orElseThrow();
+
         long revision = application.writeTo(List.of(site.endpoint(survivor)));
-        process.kill();
+        Path data = site.cutPower(survivor);
         application.audit().survived(revision);
         manager.log("%s was killed after revision %d".formatted(oldest, revision));
         for (int host : Site.HOSTS) {
@@ -311,7 +303,7 @@ final class GameDay implements AutoCloseable {
                 site.wipe(host, false);
             }
         }
-        return local.directory(survivor);
+        return data;
     }
 
     private void loseMembers(Disaster disaster) throws IOException, InterruptedException {
@@ -342,6 +334,15 @@ final class GameDay implements AutoCloseable {
         storeDownFor = 0;
 
         Files.move(root.resolve("offline"), store);
+    }
+
+    /// Lets the operator follow the advice, and checks the result.
+    public void recover() throws Exception {
+        recover(false, new ArrayList<>());
+    }
+
+    private JsonNode status() {
+        return manager.execute(List.of("cluster", "status", "prod", "-o", "json")).json();
     }
 
     /// Lets the operator work, and checks the result.
@@ -375,7 +376,7 @@ final class GameDay implements AutoCloseable {
             repairStore();
         }
         application.verify();
-        var status = cluster.status();
+        var status = status();
         if (upgraded) {
             assertThat(ManagedCluster.each(status, "version"))
                     .as("versions after the recovery")
@@ -386,7 +387,7 @@ final class GameDay implements AutoCloseable {
         voters = now;
     }
 
-    private void checkBackupsAndSpec() {
+    private void checkBackupsAndSpec() throws IOException, InterruptedException {
         manager.log("== final checks");
         long revision = application.revision();
         succeed("backup now -c prod --wait");

@@ -31,8 +31,9 @@ class GameDayIT {
         MemberProcess.killAll(root);
     }
 
+    /// These need what the model lacks: TLS, the daemon's threads, or the log of a killed etcd.
     static LongStream localSeeds() {
-        return seeds("2,5,7,8,10,12,16,24,26,1539,10000,10006");
+        return seeds("2,7,8,12,1539,10000,10006");
     }
 
     static LongStream serverSeeds() {
@@ -96,8 +97,8 @@ class GameDayIT {
         // The members would otherwise outlive a test run that is interrupted.
         Runtime.getRuntime().addShutdownHook(new Thread(this::killMembers));
         var scenario = site instanceof Site.Units ? Scenario.of(seed).adopted() : Scenario.of(seed);
-        var manager = new Manager(quorate);
-        try (var day = new GameDay(scenario, site, quorate, manager, root)) {
+        var manager = new RealManager(quorate);
+        try (var day = new GameDay(scenario, site, manager, root)) {
             System.out.printf("%s: %s%n", scenario, day.play());
         } catch (Exception | AssertionError failure) {
             throw new AssertionError(

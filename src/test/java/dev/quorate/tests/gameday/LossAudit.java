@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /// Checks by revision that every lost write was announced in a confirmed plan.
-final class LossAudit {
+public final class LossAudit {
     private static final Pattern TARGET = Pattern.compile("(?m)^Target +revision (\\d+)");
 
     private static final Pattern LOSS =
@@ -26,12 +26,12 @@ final class LossAudit {
     private long survived;
 
     /// Records the last revision that a member with intact data has acknowledged, or 0 if none has.
-    void survived(long revision) {
+    public void survived(long revision) {
         survived = revision;
     }
 
     /// Records a plan that can read the survivors. No statement excuses the loss of their writes.
-    void confirmedRecovery(String plan, long acknowledged) {
+    public void confirmedRecovery(String plan, long acknowledged) {
         announce(plan, survived, acknowledged);
     }
 
@@ -39,7 +39,7 @@ final class LossAudit {
     /// cluster acknowledges later.
     ///
     /// @param acknowledged the highest revision that was acknowledged before the command started
-    void confirmed(String plan, long acknowledged) {
+    public void confirmed(String plan, long acknowledged) {
         announce(plan, 0, acknowledged);
     }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /// The history and the disasters that a seed stands for.
@@ -14,7 +15,7 @@ import java.util.random.RandomGenerator;
 ///   back
 /// @param copiedAt the index of the step before which the state is copied for
 ///   [Kind#STATE_ROLLED_BACK]
-record Scenario(
+public record Scenario(
         long seed,
         boolean encrypted,
         boolean daemon,
@@ -25,7 +26,7 @@ record Scenario(
         Optional<Disaster> second) {
 
     /// An event in the life of a cluster.
-    enum Step {
+    public enum Step {
         LARGE_VALUES,
         COMPACT,
         BACKUP,
@@ -41,7 +42,7 @@ record Scenario(
         UNDO
     }
 
-    enum Kind {
+    public enum Kind {
         MINORITY_LOST,
         MAJORITY_LOST,
         ALL_LOST,
@@ -56,7 +57,7 @@ record Scenario(
     }
 
     /// When the second disaster strikes.
-    enum Timing {
+    public enum Timing {
         /// Before the operator arrives.
         TOGETHER,
         /// After the operator's first change was killed halfway.
@@ -66,7 +67,7 @@ record Scenario(
 
     /// @param operation the operation that [Kind#KILLED] interrupts
     /// @param whole whether members lose their whole directory or server, and not only etcd's files
-    record Disaster(Kind kind, Step operation, boolean whole) {
+    public record Disaster(Kind kind, Step operation, boolean whole) {
         @Override
         public String toString() {
             return switch (kind) {
@@ -83,7 +84,7 @@ record Scenario(
     }
 
     /// Seeds from here on begin with a power cut, which needs local hosts.
-    static final long FIRST_POWER_CUT = 10_000;
+    public static final long FIRST_POWER_CUT = 10_000;
 
     /// Leaves the survivor with large log entries, and with a removed member in its log.
     private static final List<Step> BEFORE_POWER_CUT =
@@ -130,7 +131,7 @@ record Scenario(
     private static final Set<Kind> REPEATABLE =
             Set.of(Kind.MINORITY_LOST, Kind.MAJORITY_LOST, Kind.ALL_LOST, Kind.KILLED);
 
-    static Scenario of(long seed) {
+    public static Scenario of(long seed) {
         var random = new SplittableRandom(seed);
         var powerCut = seed >= FIRST_POWER_CUT;
         var first = disaster(pick(random, powerCut ? POWER_CUTS : FIRST), random);
@@ -175,7 +176,7 @@ record Scenario(
 
     /// Returns this scenario without the steps and the repair of single members that are up to the
     /// owner of an adopted cluster.
-    Scenario adopted() {
+    public Scenario adopted() {
         return new Scenario(
                 seed,
                 encrypted,
@@ -185,6 +186,35 @@ record Scenario(
                 adopted(first),
                 timing,
                 second.map(Scenario::adopted));
+    }
+
+    /// Returns this scenario without CA rotations, which check real TLS handshakes.
+    public Scenario withoutTls() {
+        UnaryOperator<Step> step = each -> each == Step.ROTATE_CA ? Step.RESTORE : each;
+        UnaryOperator<Disaster> disaster =
+                each -> new Disaster(each.kind(), step.apply(each.operation()), each.whole());
+        return new Scenario(
+                seed,
+                encrypted,
+                daemon,
+                history.stream().map(step).toList(),
+                copiedAt,
+                disaster.apply(first),
+                timing,
+                second.map(disaster));
+    }
+
+    /// Returns a scenario for a test that does not play it, but sets up its cluster.
+    public static Scenario setUpOnly(boolean encrypted, boolean daemon) {
+        return new Scenario(
+                1,
+                encrypted,
+                daemon,
+                List.of(),
+                0,
+                of(1).first(),
+                Timing.TOGETHER,
+                Optional.empty());
     }
 
     private static Step adopted(Step step) {
@@ -207,7 +237,7 @@ record Scenario(
         return new Disaster(kind, pick(random, INTERRUPTED), random.nextBoolean());
     }
 
-    static <T> T pick(RandomGenerator random, List<T> choices) {
+    public static <T> T pick(RandomGenerator random, List<T> choices) {
         return choices.get(random.nextInt(choices.size()));
     }
 

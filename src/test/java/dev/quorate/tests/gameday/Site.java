@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /// The hosts of a game day, `h1` to at most `h5`.
-sealed interface Site {
+public interface Site {
     List<Integer> HOSTS = IntStream.rangeClosed(1, 5).boxed().toList();
 
     /// Returns a spec with three members, to which more keys of `spec` can be appended.
@@ -40,9 +40,21 @@ sealed interface Site {
     /// @return whether the host is no longer usable
     boolean lose(int host) throws IOException;
 
+    /// Starts the cluster's client.
+    ///
+    /// @param certificate the directory that `certs issue` wrote
+    default Application connect(Path certificate) {
+        return new RealApplication(this, certificate);
+    }
+
+    /// Kills the member on a host, and returns its data directory on this machine.
+    default Path cutPower(int host) throws IOException {
+        throw new UnsupportedOperationException("needs local hosts");
+    }
+
     /// Processes on this machine, with their data outside the manager's state.
     record Local(Path data, List<Integer> ports) implements Site {
-        Local(Path data) {
+        public Local(Path data) {
             this(
                     data,
                     IntStream.range(0, 2 * HOSTS.size()).mapToObj(_ -> TestPorts.free()).toList());
@@ -68,6 +80,12 @@ sealed interface Site {
         @Override
         public Endpoint endpoint(int host) {
             return new Endpoint("127.0.0.1", ports.get(2 * host - 2));
+        }
+
+        @Override
+        public Path cutPower(int host) throws IOException {
+            MemberProcess.on(directory(host)).orElseThrow().kill();
+            return directory(host);
         }
 
         Path directory(int host) {

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
@@ -45,8 +44,8 @@ class ActivityIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
     private final Instant start = Instant.now();
 
-    private AppContext app() {
-        return new AppContext(quorate.environment(), InstantSource.system());
+    private Services services() {
+        return Services.system(quorate.environment(), InstantSource.system());
     }
 
     private static <T> T until(Callable<T> value, Predicate<T> condition) {
@@ -94,8 +93,8 @@ class ActivityIT {
     void recordsHistoryAcrossKillAndPlansRestoreOfDeletedKeys() throws Exception {
         quorate.create(NAME, 1, "3.6.16");
         var daemon = quorate.start("daemon", "run", "--listen", "off");
-        var activity = new Services(app()).activity(AgeIdentities.NONE);
-        try (var cluster = app().open(NAME);
+        var activity = services().activity(AgeIdentities.NONE);
+        try (var cluster = services().clusters().open(NAME);
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
             deleteByMistake(cluster, keys);
@@ -161,8 +160,8 @@ class ActivityIT {
     void plansForAllBurstsOfAnIncident() throws Exception {
         quorate.create(NAME, 1, "3.6.16");
         quorate.start("daemon", "run", "--listen", "off");
-        var activity = new Services(app()).activity(AgeIdentities.NONE);
-        try (var cluster = app().open(NAME);
+        var activity = services().activity(AgeIdentities.NONE);
+        try (var cluster = services().clusters().open(NAME);
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
             awaitArchived(cluster, 1);
@@ -215,9 +214,9 @@ class ActivityIT {
                 "-f",
                 age.writeSpec(quorate.stateRoot(), 1, "").toString());
         quorate.start("daemon", "run", "--listen", "off");
-        var locked = new Services(app()).activity(AgeIdentities.NONE);
-        var unlocked = new Services(app()).activity(AgeIdentities.read(age.identity()));
-        try (var cluster = app().open(NAME);
+        var locked = services().activity(AgeIdentities.NONE);
+        var unlocked = services().activity(AgeIdentities.read(age.identity()));
+        try (var cluster = services().clusters().open(NAME);
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
             deleteByMistake(cluster, keys);

@@ -3,6 +3,7 @@ package dev.quorate.tests.inspection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.Clock;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.repository.Stores;
@@ -11,6 +12,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -67,7 +69,8 @@ final class ArchivedCluster implements AutoCloseable {
         quorate.succeed(command.toArray(String[]::new));
         var manager = ManagerState.open(stateRoot);
         var cluster =
-                Cluster.open(manager, manager.cluster(NAME).orElseThrow(), InstantSource.system());
+                ClusterConnector.system(InstantSource.system())
+                        .open(manager, manager.cluster(NAME).orElseThrow());
         var keys =
                 KeyValueClient.of(
                         cluster.spec().hosts().stream().map(Observer::endpoint).toList(),
@@ -78,7 +81,7 @@ final class ArchivedCluster implements AutoCloseable {
         var store = Stores.openOrCreate(address, StoreSettings.DEFAULT);
         var place =
                 new ClusterArchiver.Context(
-                        store, address, "test", "test", () -> {}, InstantSource.system());
+                        store, address, "test", "test", () -> {}, Clock.of(InstantSource.system()));
         var settings = ArchiveSettings.DEFAULT.withFlush(Duration.ofMillis(100), 64 << 10);
         var fixture =
                 new ArchivedCluster(

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -314,10 +315,8 @@ class RunbookIT {
     private static void expectKey(InProcessCli manager, String name, String key) throws Exception {
         var stateRoot = ManagerState.open(manager.stateRoot());
         try (var cluster =
-                        Cluster.open(
-                                stateRoot,
-                                stateRoot.cluster(name).orElseThrow(),
-                                InstantSource.system());
+                        ClusterConnector.system(InstantSource.system())
+                                .open(stateRoot, stateRoot.cluster(name).orElseThrow());
                 var keys =
                         KeyValueClient.of(
                                 cluster.spec().hosts().stream().map(Observer::endpoint).toList(),

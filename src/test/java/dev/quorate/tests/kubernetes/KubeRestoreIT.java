@@ -4,7 +4,6 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.tests.adoption.AdoptedCluster;
@@ -174,7 +173,7 @@ class KubeRestoreIT {
         var start = Instant.now();
         delete("namespace", "spike");
         var activity =
-                new Services(new AppContext(quorate.environment(), InstantSource.system()))
+                Services.system(quorate.environment(), InstantSource.system())
                         .activity(AgeIdentities.NONE);
 
         var plan =
@@ -202,7 +201,7 @@ class KubeRestoreIT {
         var start = Instant.now();
         delete("role", name, "-n", "hostile");
         var activity =
-                new Services(new AppContext(quorate.environment(), InstantSource.system()))
+                Services.system(quorate.environment(), InstantSource.system())
                         .activity(AgeIdentities.NONE);
 
         var plan =

@@ -2,6 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.tests.fixture.InProcessCli;
 
 import org.junit.jupiter.api.AfterEach;
@@ -12,12 +13,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 
-/// Tests clusters with etcd authentication enabled. Members must not be reported as down, and
-/// permission errors must explain the fix.
+/// Tests that enabling authentication stops no backup, and what happens to a certificate that etcd
+/// denies.
 @Tag("sampled")
 class AuthenticationIT {
-    private static final String[] ROOT = {"--user", "root:sesame"};
 
     @TempDir private Path directory;
 
@@ -37,7 +39,7 @@ class AuthenticationIT {
 
     @ParameterizedTest
     @FieldSource("dev.quorate.tests.fixture.EtcdTestBinaries#VERSIONS")
-    void membersStayHealthyAndPermissionErrorShowsRemedy(String version) {
+    void membersStayHealthyAndPermissionErrorShowsRemedy(String version) throws Exception {
         quorate.succeed("cluster", "create", "dev", "--local", "1", "--etcd-version", version);
         etcdctl("put", "k", "v");
         etcdctl("user", "add", "root:sesame");
@@ -46,18 +48,22 @@ class AuthenticationIT {
 
         assertThat(quorate.succeed("cluster", "status", "-c", "dev").out()).contains("HEALTHY");
         assertThat(quorate.succeed("cluster", "plan", "-c", "dev").out()).contains("Nothing to do");
+        quorate.succeed("backup", "now", "-c", "dev");
+
+        ClusterPki.open(quorate.stateRoot().resolve("clusters/dev/pki"))
+                .issueClient(ClusterPki.OWN_CLIENT, "guest", Duration.ofDays(90), Instant.now());
+        var status = quorate.run("cluster", "status", "-c", "dev").expect(3);
         var denied = quorate.run("backup", "now", "-c", "dev").expect(6);
 
+        assertThat(status.out()).contains("DEGRADED: etcd denies backups", "1/1 healthy");
+        assertThat(status.err()).contains("quorate certs renew -c dev --all");
         assertThat(denied.err())
                 .contains(
-                        "etcd denied access to user quorate (authentication is enabled in cluster"
-                                + " \"dev\")",
+                        "etcd denied access to Quorate's certificate",
                         "No backup was taken",
-                        "user add quorate --no-password",
-                        "user grant-role quorate root");
+                        "quorate certs renew -c dev --all");
 
-        asRoot("user", "add", "quorate", "--no-password");
-        asRoot("user", "grant-role", "quorate", "root");
+        quorate.confirming("dev", "certs", "renew", "-c", "dev", "--all").expect(0);
 
         quorate.succeed("backup", "now", "-c", "dev");
         assertThat(
@@ -92,12 +98,5 @@ class AuthenticationIT {
         System.arraycopy(new String[] {"etcdctl", "-c", "dev", "--"}, 0, line, 0, 4);
         System.arraycopy(arguments, 0, line, 4, arguments.length);
         quorate.succeed(line);
-    }
-
-    private void asRoot(String... arguments) {
-        var line = new String[arguments.length + ROOT.length];
-        System.arraycopy(ROOT, 0, line, 0, ROOT.length);
-        System.arraycopy(arguments, 0, line, ROOT.length, arguments.length);
-        etcdctl(line);
     }
 }

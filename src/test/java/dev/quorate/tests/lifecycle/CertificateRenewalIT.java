@@ -3,7 +3,7 @@ package dev.quorate.tests.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.apply.StepExecutor;
-import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
@@ -83,8 +83,8 @@ class CertificateRenewalIT {
     private void issueExpiringCertificates(String name) throws IOException {
         var stateRoot = ManagerState.open(quorate.stateRoot());
         try (var cluster =
-                Cluster.open(
-                        stateRoot, stateRoot.cluster(name).orElseThrow(), InstantSource.system())) {
+                ClusterConnector.system(InstantSource.system())
+                        .open(stateRoot, stateRoot.cluster(name).orElseThrow())) {
             for (var host : cluster.spec().hosts()) {
                 var member = cluster.hosts().inspect(host).identity().orElseThrow().member();
                 cluster.pki()

@@ -3,7 +3,7 @@ package dev.quorate.tests.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.manager.control.EndpointsHook;
+import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;

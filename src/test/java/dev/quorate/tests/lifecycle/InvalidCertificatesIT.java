@@ -7,6 +7,7 @@ import dev.quorate.certs.CertificateAuthority;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -133,7 +134,7 @@ class InvalidCertificatesIT {
 
     private Cluster open() throws IOException {
         var stateRoot = ManagerState.open(quorate.stateRoot());
-        return Cluster.open(
-                stateRoot, stateRoot.cluster("dev").orElseThrow(), InstantSource.system());
+        return ClusterConnector.system(InstantSource.system())
+                .open(stateRoot, stateRoot.cluster("dev").orElseThrow());
     }
 }

@@ -56,7 +56,7 @@ public final class Databases {
                 .json()
                 .path("conditions")
                 .valueStream()
-                .filter(condition -> condition.path("type").asString().equals("DataMismatch"))
+                .filter(condition -> condition.path("reason").asString().equals("DataMismatch"))
                 .toList();
     }
 

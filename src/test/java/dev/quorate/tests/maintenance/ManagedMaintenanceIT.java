@@ -5,7 +5,7 @@ import static dev.quorate.tests.maintenance.Databases.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.fixture.CommandRun;
@@ -129,7 +129,9 @@ class ManagedMaintenanceIT {
     @Test
     void defragmentsNothingDuringSnapshot() throws Exception {
         try (var opened =
-                        new AppContext(QUORATE.environment(), InstantSource.system()).open("prod");
+                        Services.system(QUORATE.environment(), InstantSource.system())
+                                .clusters()
+                                .open("prod");
                 var _ = opened.lock(Role.BACKUP, "backup now", "ann")) {
             assertThat(run("cluster defrag -c prod --threshold 0 --yes").expect(9).err())
                     .contains("backup now by ann")

@@ -21,10 +21,8 @@ class AuthenticatedIT {
     void archivesVerifiesAndRestoresChangesAndLeases(String version) throws Exception {
         try (var bench = RestoreFixture.start(root.resolve("home"), version)) {
             bench.stopArchiver();
-            for (var user : new String[] {"root", "quorate"}) {
-                bench.etcdctl("user", "add", user, "--no-password");
-                bench.etcdctl("user", "grant-role", user, "root");
-            }
+            bench.etcdctl("user", "add", "root", "--no-password");
+            bench.etcdctl("user", "grant-role", "root", "root");
             bench.etcdctl("auth", "enable");
             bench.manager.succeed("backup", "now", "-c", "dev");
             bench.startArchiver();

@@ -2,22 +2,25 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
-import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.replace.DataSource;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementPlanner;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.SnapshotSource;
+import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.Quorate;
 
@@ -54,8 +57,8 @@ public abstract class DataTargetContract {
     @Test
     void reportsEveryPhaseAndRepeatsItWithoutHarm(@TempDir Path directory) throws Exception {
         start();
-        var app = new AppContext(environment(), InstantSource.system());
-        try (var cluster = app.open("prod");
+        var services = Services.system(environment(), InstantSource.system());
+        try (var cluster = services.clusters().open("prod");
                 var keys =
                         KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
             var file = directory.resolve("snapshot.db");
@@ -66,12 +69,13 @@ public abstract class DataTargetContract {
             keys.put("contract", "discarded".getBytes(StandardCharsets.UTF_8));
             keys.put("after-backup", "discarded".getBytes(StandardCharsets.UTF_8));
             var target = open(cluster);
-            if (cluster.isExternal()) {
+            if (!cluster.can(Capability.PROVISION)) {
                 assertThat(target.version()).hasToString(AdoptedRelease.VERSION);
             }
             var old = cluster.record().incarnation();
             var incarnation =
-                    Incarnations.after(old, app.clusters().incarnation("prod"), Instant.now());
+                    Incarnations.after(
+                            old, services.clusters().registry().incarnation("prod"), Instant.now());
             var request = target.plan(incarnation, target.version()).request();
             Files.copy(
                     file, cluster.state().scratch().resolve(cluster.state().snapshot(incarnation)));
@@ -95,7 +99,10 @@ public abstract class DataTargetContract {
                     var source =
                             new SnapshotSource(
                                     cluster,
-                                    app.releases().findMinor(target.version()).orElseThrow())) {
+                                    EtcdReleases.on(services.machine())
+                                            .findMinor(target.version())
+                                            .orElseThrow(),
+                                    EtcdutlRestore::new)) {
                 stagesAndDiscardsWhileOldMembersRun(target, request, source, lock, old);
                 advancesThroughThePhases(target, request, source, lock);
             }
@@ -117,11 +124,11 @@ public abstract class DataTargetContract {
             assertThat(quorate.run("cluster", "status", "prod").out()).contains("HEALTHY");
             assertThat(cluster.record().state()).isEqualTo(ClusterRecord.State.ACTIVE);
         }
-        assertEveryMemberServesTheBackup(app);
+        assertEveryMemberServesTheBackup(services);
     }
 
-    private static void assertEveryMemberServesTheBackup(AppContext app) throws Exception {
-        try (var cluster = app.open("prod")) {
+    private static void assertEveryMemberServesTheBackup(Services services) throws Exception {
+        try (var cluster = services.clusters().open("prod")) {
             assertThat(cluster.endpoints()).isNotEmpty();
             for (var endpoint : cluster.endpoints()) {
                 try (var keys =

@@ -6,10 +6,8 @@ import static org.awaitility.Awaitility.await;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import dev.quorate.Failure;
-import dev.quorate.app.status.DataComparison;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.plan.model.PlanStep;
-import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -408,87 +406,6 @@ class InPlaceIT {
         }
         assertThat(ManagedCluster.each(cluster.status(), "state"))
                 .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
-    }
-
-    @Test
-    void recoversQuorumFromSurvivorThatIsAheadOfBackups() throws Exception {
-        var cluster = quorate.create("dev", 3, VERSION);
-        var survivor = cluster.endpoints().getLast();
-        cluster.memberProcesses().forEach(MemberProcess::kill);
-        assertThat(quorate.succeed(words("dr recover-quorum -c dev")).out())
-                .contains("has quorum again; no data was lost");
-        quorate.succeed("backup", "now", "-c", "dev");
-
-        try (var writer = RecordingWriter.to(cluster)) {
-            writer.stop();
-            put(cluster, survivor, "config", "latest");
-            var id = MemberId.parse(ManagedCluster.each(cluster.status(), "id").getLast());
-            cluster.wipe("local-1");
-            cluster.wipe("local-2");
-            assertThat(cluster.status().path("next").asString())
-                    .contains("quorate dr recover-quorum -c dev");
-            quorate.run(words("dr recover-quorum -c dev --from dev-1"))
-                    .expectRefusal(2, "dev-1: the data is missing");
-
-            var comparison = DataComparison.file(state());
-            comparison.write(
-                    new DataComparison(DataComparison.FORMAT, Instant.now(), 1, List.of(id), true));
-            assertThat(quorate.succeed(words("dr recover-quorum -c dev --dry-run")).err())
-                    .containsPattern("dev-3 .* differs from other members .* --from")
-                    .containsPattern("backup .* selected");
-            assertThat(
-                            quorate.succeed(
-                                            words(
-                                                    "dr recover-quorum -c dev --dry-run --from"
-                                                            + " dev-3"))
-                                    .err())
-                    .contains("from dev-3, served as");
-            comparison.store().delete(comparison.key());
-            var plan = quorate.succeed(words("dr recover-quorum -c dev --dry-run -o json")).json();
-            assertThat(plan.path("source").asString()).isEqualTo("dev-3");
-            assertThat(revision(plan, "dev-3")).isGreaterThan(revision(plan, "backup"));
-            assertThat(plan.path("notes").toString()).contains("Writes that never reached dev-3");
-
-            var recover = "dr recover-quorum -c dev --confirm dev";
-            killAfter(cluster, recover, "QuarantineData", "dev-3");
-            quorate.succeed(words(recover));
-
-            writer.verifyAllPresent(cluster);
-        }
-        assertThat(get(cluster, survivor, "config")).isEqualTo("latest");
-        assertThat(ManagedCluster.each(cluster.status(), "state"))
-                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
-    }
-
-    @Test
-    void recoversQuorumFromArchiveThatIsAheadOfSurvivor() throws Exception {
-        var cluster = quorate.create("dev", 3, VERSION);
-        var first = cluster.endpoints().getFirst();
-        var daemon = daemon();
-        quorate.succeed(words("member stop dev-3 -c dev --yes"));
-
-        try (var writer = RecordingWriter.to(cluster)) {
-            writer.stop();
-            long last = put(cluster, first, "config", "latest");
-            awaitArchived(last);
-            daemon.kill();
-            cluster.wipe("local-1");
-            cluster.wipe("local-2");
-
-            var run = quorate.succeed(words("dr recover-quorum -c dev --confirm dev"));
-
-            assertThat(run.err())
-                    .containsPattern("dev-3 +local-3 +\\d+ +exact +-")
-                    .containsPattern("backup .* " + last + " +- +selected");
-            writer.verifyAllPresent(cluster);
-            assertThat(
-                            Instant.parse(
-                                    cluster.status()
-                                            .path("protection")
-                                            .path("windowEnd")
-                                            .asString()))
-                    .isAfter(state().record().inPlace().orElseThrow().at());
-        }
     }
 
     @Test

@@ -2,8 +2,6 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
@@ -15,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests a manager whose state is older than the cluster, and clusters that move to other hosts.
@@ -108,44 +105,6 @@ class OutdatedStateIT {
         assertThat(ManagedCluster.each(status, "version"))
                 .containsExactly("3.7.3", "3.7.3", "3.7.3");
         assertThat(status.toString()).doesNotContain("RolloutIncomplete");
-    }
-
-    @Test
-    void restoresOntoOtherHostsAndUndoesFromTheOldOnes() throws Exception {
-        var cluster = quorate.create("dev", 1, VERSION);
-        put(cluster, "good");
-        run("backup now -c dev").expect(0);
-        put(cluster, "bad");
-        int port = TestPorts.free();
-        var spec =
-                Files.writeString(
-                        directory.resolve("moved.yaml"),
-                        """
-                        apiVersion: quorate.dev/v1
-                        kind: EtcdCluster
-                        metadata: {name: dev}
-                        spec:
-                          version: %s
-                          members: 1
-                          hosts: [{name: local-1, local: true, clientPort: %d, peerPort: %d, dataDir: %s}]
-                        """
-                                .formatted(
-                                        VERSION,
-                                        port,
-                                        TestPorts.free(),
-                                        cluster.dataDirectory("moved")));
-
-        run("restore run -c dev --latest --in-place --confirm dev -f " + spec).expect(0);
-
-        assertThat(cluster.endpoints()).extracting(Endpoint::port).containsExactly(port);
-        assertThat(quorate.memberProcesses()).hasSize(1);
-        assertThat(get(cluster)).isEqualTo("good");
-        assertThat(run("restore undo -c dev --confirm dev").expect(0).err())
-                .containsPattern("dev-1 +local-1-old +\\d+ +exact +selected");
-        assertThat(get(cluster)).isEqualTo("bad");
-        assertThat(cluster.endpoints()).extracting(Endpoint::port).containsExactly(port);
-        assertThat(run("cluster apply -c dev --yes").expect(0).err())
-                .contains("local-1-old is no longer managed");
     }
 
     @Test

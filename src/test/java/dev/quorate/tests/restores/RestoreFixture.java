@@ -3,6 +3,7 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.Clock;
 import dev.quorate.backup.archiver.ArchiveSettings;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.log.ChangeLog;
@@ -14,6 +15,7 @@ import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
@@ -106,8 +108,8 @@ final class RestoreFixture implements AutoCloseable {
 
     private static Cluster open(Path root, String name) throws IOException {
         var stateRoot = ManagerState.open(root);
-        return Cluster.open(
-                stateRoot, stateRoot.cluster(name).orElseThrow(), InstantSource.system());
+        return ClusterConnector.system(InstantSource.system())
+                .open(stateRoot, stateRoot.cluster(name).orElseThrow());
     }
 
     /// Starts the archiver.
@@ -116,7 +118,12 @@ final class RestoreFixture implements AutoCloseable {
                 ClusterArchiver.of(
                         cluster,
                         new ClusterArchiver.Context(
-                                store, address, "test", "test", () -> {}, InstantSource.system()),
+                                store,
+                                address,
+                                "test",
+                                "test",
+                                () -> {},
+                                Clock.of(InstantSource.system())),
                         SETTINGS);
         var thread =
                 Thread.ofVirtual()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.local.TestPorts;
@@ -69,8 +70,8 @@ class RestoreIT {
 
     private static Cluster open(InProcessCli manager, String name) throws Exception {
         var stateRoot = ManagerState.open(manager.stateRoot());
-        return Cluster.open(
-                stateRoot, stateRoot.cluster(name).orElseThrow(), InstantSource.system());
+        return ClusterConnector.system(InstantSource.system())
+                .open(stateRoot, stateRoot.cluster(name).orElseThrow());
     }
 
     private static KeyValueClient values(Cluster cluster) throws Exception {

@@ -5,7 +5,7 @@ import static dev.quorate.tests.fixture.ManagedCluster.each;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.apply.StepExecutor;
-import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.Directories;
@@ -88,10 +88,8 @@ class ServerOperationsIT {
         fleet.create(quorate, "prod", 1, 1);
         var stateRoot = ManagerState.open(quorate.stateRoot());
         try (var cluster =
-                        Cluster.open(
-                                stateRoot,
-                                stateRoot.cluster("prod").orElseThrow(),
-                                InstantSource.system());
+                        ClusterConnector.system(InstantSource.system())
+                                .open(stateRoot, stateRoot.cluster("prod").orElseThrow());
                 var lock = cluster.lock(Role.OPERATION, "test", "test")) {
             var host = cluster.spec().hosts().getFirst();
             var names = StepExecutor.certificateNames(host);

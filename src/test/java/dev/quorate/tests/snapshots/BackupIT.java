@@ -6,6 +6,7 @@ import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.state.LockManager.Role;
@@ -67,8 +68,8 @@ class BackupIT {
         quorate("cluster", "create", "dev", "--local", "1", "--etcd-version", VERSION).expect(0);
         var stateRoot = ManagerState.open(root.resolve("home"));
         cluster =
-                Cluster.open(
-                        stateRoot, stateRoot.cluster("dev").orElseThrow(), InstantSource.system());
+                ClusterConnector.system(InstantSource.system())
+                        .open(stateRoot, stateRoot.cluster("dev").orElseThrow());
         var host = cluster.spec().hosts().getFirst();
         endpoint = new Endpoint(host.address(), host.clientPort());
         server = S3Server.shared();

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.StateStore.Durability;
@@ -68,8 +68,8 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                 ExternalEtcd.start(
                         "3.6.16", directory.resolve("etcd"), 3, ExternalEtcd.Transport.PLAIN)) {
             var addresses = three.endpoints().stream().map(Object::toString).toList();
-            var app =
-                    new AppContext(
+            var services =
+                    Services.system(
                             Map.of(
                                     "QUORATE_HOME",
                                     directory.resolve("a").toString(),
@@ -78,7 +78,8 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                             InstantSource.system());
             try {
                 var store =
-                        app.managerState("etcd+http://" + String.join(",", addresses) + "/q")
+                        services.clusters()
+                                .managerState("etcd+http://" + String.join(",", addresses) + "/q")
                                 .stateStore();
                 store.cache();
                 var lock = locks(store).take(Role.LEADER, "daemon", "root");
@@ -105,7 +106,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                 await().until(() -> store.problem().isEmpty());
                 lock.check();
             } finally {
-                app.close();
+                services.clusters().close();
             }
         }
     }
@@ -119,8 +120,8 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                         1,
                         ExternalEtcd.Transport.PLAIN,
                         "--quota-backend-bytes=500000")) {
-            var app =
-                    new AppContext(
+            var services =
+                    Services.system(
                             Map.of(
                                     "QUORATE_HOME",
                                     directory.resolve("a").toString(),
@@ -129,7 +130,8 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                             InstantSource.system());
             try {
                 var store =
-                        app.managerState("etcd+http://" + small.member(1).endpoint() + "/q")
+                        services.clusters()
+                                .managerState("etcd+http://" + small.member(1).endpoint() + "/q")
                                 .stateStore();
 
                 store.write(RECORD, new byte[600_000], Durability.DEFERRED);
@@ -138,7 +140,7 @@ class CachedEtcdStateStoreIT extends EtcdStateContract {
                         assertThat(store.problem())
                                 .contains("etcdserver: mvcc: database space exceeded"));
             } finally {
-                app.close();
+                services.clusters().close();
             }
         }
     }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.StateStore.Durability;
@@ -33,7 +33,7 @@ abstract class EtcdStateContract extends StateStoreContract {
     static StateEtcd state;
 
     final String prefix = UUID.randomUUID().toString();
-    private final List<AppContext> managers = new ArrayList<>();
+    private final List<Services> managers = new ArrayList<>();
 
     @BeforeAll
     static void startEtcd(@TempDir Path etcdDirectory) throws IOException {
@@ -47,15 +47,15 @@ abstract class EtcdStateContract extends StateStoreContract {
 
     @AfterEach
     void disconnect() {
-        managers.forEach(AppContext::close);
+        managers.forEach(manager -> manager.clusters().close());
     }
 
     @Override
     StateStore open(String manager) throws IOException {
         var variables = new HashMap<>(state.variables(prefix));
         variables.put("QUORATE_HOME", directory.resolve(manager).toString());
-        managers.add(new AppContext(variables, InstantSource.system()));
-        return managers.getLast().managerState().stateStore();
+        managers.add(Services.system(variables, InstantSource.system()));
+        return managers.getLast().clusters().managerState().stateStore();
     }
 
     @Test

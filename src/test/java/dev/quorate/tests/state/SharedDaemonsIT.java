@@ -5,7 +5,7 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.ClusterRecord;
@@ -466,8 +466,8 @@ class SharedDaemonsIT {
         var etcdctl = new Etcdctl(cluster.programs(), cluster.tls());
         var members = etcdctl.run(endpoint, "", "member", "list");
         try (var writer = RecordingWriter.to(cluster)) {
-            var app = context();
-            var prod = app.managerState().clusterDirectory("prod");
+            var services = context();
+            var prod = services.clusters().managerState().clusterDirectory("prod");
             // An older cluster has missed its daily pruning. The lock defers it until the outage.
             var record = (ObjectNode) JsonFormat.mapper().valueToTree(prod.record());
             prod.write(
@@ -481,7 +481,7 @@ class SharedDaemonsIT {
             start(second);
             DaemonTestCluster.signal(active.pid(), "STOP");
             try {
-                app.close();
+                services.clusters().close();
                 state.member().kill();
             } finally {
                 DaemonTestCluster.signal(active.pid(), "CONT");
@@ -538,22 +538,22 @@ class SharedDaemonsIT {
         second.succeed("member", "restart", "prod-1", "-c", "prod", "--yes");
     }
 
-    private AppContext context() {
+    private Services context() {
         var variables = new HashMap<>(state.variables());
         variables.putAll(first.environment());
-        return new AppContext(variables, InstantSource.system());
+        return Services.system(variables, InstantSource.system());
     }
 
     private void addOperations(int count) throws IOException {
-        var app = context();
+        var services = context();
         try {
-            var journal = app.managerState().clusterDirectory("prod").journal();
+            var journal = services.clusters().managerState().clusterDirectory("prod").journal();
             for (var i = 0; i < count; i++) {
                 var now = Instant.now();
                 journal.beginUnplanned("keys", "ops", "restore keys", 0, now).close("done", now);
             }
         } finally {
-            app.close();
+            services.clusters().close();
         }
     }
 

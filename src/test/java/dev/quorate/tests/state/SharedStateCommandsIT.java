@@ -2,11 +2,12 @@ package dev.quorate.tests.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.local.TestPorts;
@@ -272,13 +273,14 @@ class SharedStateCommandsIT {
                                         + "  external:\n"
                                         + "    installation: kubeadm\n");
         // `cluster apply` would connect to the node.
-        var app = context("b", "itself");
+        var services = context("b", "itself");
         try {
-            app.managerState()
+            services.clusters()
+                    .managerState()
                     .clusterDirectory("own")
                     .write(new SpecReader(directory).readStored("", spec).orThrow());
         } finally {
-            app.close();
+            services.clusters().close();
         }
 
         assertThat(
@@ -294,7 +296,8 @@ class SharedStateCommandsIT {
                 .succeed("cluster", "adopt", "prod", endpoints(), "--store", store(), "--yes");
         var a = context("a", "spool");
         try {
-            a.managerState()
+            a.clusters()
+                    .managerState()
                     .clusterDirectory("prod")
                     .record("archiver.json", ArchiverHeartbeat.class)
                     .write(
@@ -314,7 +317,7 @@ class SharedStateCommandsIT {
                                     false,
                                     ""));
         } finally {
-            a.close();
+            a.clusters().close();
         }
 
         var status =
@@ -334,7 +337,7 @@ class SharedStateCommandsIT {
         var registry =
                 new ClusterRegistry(
                         ManagerState.open(files.stateRoot()),
-                        InstantSource.system(),
+                        ClusterConnector.system(InstantSource.system()),
                         new SecureRandom());
         X509Certificate ca;
         try (var cluster = registry.prepare(spec.requireManaged(), "", Optional.empty())) {
@@ -344,8 +347,8 @@ class SharedStateCommandsIT {
         var a = context("a", "pki");
         var b = context("b", "pki");
 
-        try (var first = a.open("managed");
-                var second = b.open("managed")) {
+        try (var first = a.clusters().open("managed");
+                var second = b.clusters().open("managed")) {
             assertThat(second.pki().clientCa().certificate()).isEqualTo(ca);
             var day = Duration.ofDays(1);
             var issued = first.pki().issueClient("app", day, Instant.now()).read().certificate();
@@ -364,8 +367,8 @@ class SharedStateCommandsIT {
                     .filteredOn(line -> line.contains("BEGIN"))
                     .hasSize(2);
         } finally {
-            a.close();
-            b.close();
+            a.clusters().close();
+            b.clusters().close();
         }
     }
 
@@ -374,8 +377,8 @@ class SharedStateCommandsIT {
         var a = context("a", "unverified");
         var b = context("b", "unverified");
         try {
-            var own = a.managerState().newCluster("prod");
-            var other = b.managerState().clusterDirectory("prod");
+            var own = a.clusters().managerState().newCluster("prod");
+            var other = b.clusters().managerState().clusterDirectory("prod");
 
             own.announceSnapshot("prod-1", true);
             assertThat(other.awaitsVerification("prod-1")).isTrue();
@@ -384,15 +387,15 @@ class SharedStateCommandsIT {
             other.announceSnapshot("prod-1", false);
             assertThat(own.awaitsVerification("prod-1")).isFalse();
         } finally {
-            a.close();
-            b.close();
+            a.clusters().close();
+            b.clusters().close();
         }
     }
 
-    private AppContext context(String machine, String prefix) {
+    private Services context(String machine, String prefix) {
         var variables = new HashMap<>(state.variables(prefix));
         variables.put("QUORATE_HOME", directory.resolve(machine).toString());
-        return new AppContext(variables, InstantSource.system());
+        return Services.system(variables, InstantSource.system());
     }
 
     private String spec(String address, int clientPort) throws IOException {
@@ -420,15 +423,15 @@ class SharedStateCommandsIT {
         var b = context("b", "reuse");
         var a = context("a", "reuse");
         try {
-            var here = a.managerState();
+            var here = a.clusters().managerState();
             here.retireForeignSpool(here.clusterDirectory("prod"));
             Files.createFile(
                     Files.createDirectories(SpoolState.directory(here.clusterDirectory("prod")))
                             .resolve("1.qlog.zst"));
             var other = machine("b", state.variables("reuse"));
             other.succeed("cluster", "forget", "prod", "--yes");
-            var uid = b.managerState().clusterDirectory("prod").record().uid();
-            b.managerState().retire("prod", uid);
+            var uid = b.clusters().managerState().clusterDirectory("prod").record().uid();
+            b.clusters().managerState().retire("prod", uid);
 
             var _ = here.newCluster("prod").pki();
             assertThat(key).doesNotExist();
@@ -447,8 +450,8 @@ class SharedStateCommandsIT {
             assertThat(SpoolState.of(here.clusterDirectory("prod")).segments()).isZero();
             assertThat(SpoolState.of(here.retired("prod").getFirst()).segments()).isOne();
         } finally {
-            a.close();
-            b.close();
+            a.clusters().close();
+            b.clusters().close();
         }
     }
 
@@ -484,7 +487,7 @@ class SharedStateCommandsIT {
         // An interruption before the last write leaves the target marked as incomplete.
         var target = context("b", "moved");
         try {
-            var values = target.managerState().stateStore();
+            var values = target.clusters().managerState().stateStore();
             StateStoreContract.write(
                     values,
                     "instance.json",
@@ -494,7 +497,7 @@ class SharedStateCommandsIT {
                                     "{\"arrivingFrom\": \"file://%s\","
                                             .formatted(files.stateRoot())));
         } finally {
-            target.close();
+            target.clusters().close();
         }
         assertThat(shared.run("cluster", "list").expect(6).err())
                 .contains("quorate state migrate --to " + url);

@@ -186,7 +186,7 @@ class RansomwareIT {
         return cluster.status()
                 .path("conditions")
                 .valueStream()
-                .filter(each -> each.path("type").asString().equals("BackupsMissing"))
+                .filter(each -> each.path("reason").asString().equals("BackupsMissing"))
                 .map(JsonNode::toString)
                 .findFirst()
                 .orElse("");

@@ -103,7 +103,7 @@ class UnreliableBoundariesIT {
     }
 
     private List<String> conditions() {
-        return status().path("conditions").findValuesAsString("type");
+        return status().path("conditions").findValuesAsString("reason");
     }
 
     private static boolean isDownload(FaultyProxy.Request request) {

@@ -1,7 +1,6 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.Backoff;
-import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
@@ -39,7 +38,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 
 /// Continuously archives all changes of a cluster. It watches the whole key space, writes segments
 /// of complete revisions and uploads them.
@@ -132,16 +130,7 @@ public final class Archiver {
     ///
     /// @throws OperatorException if the members or the repository belong to another cluster
     public void run() throws IOException, InterruptedException {
-        var sampler =
-                new ClusterSampler(
-                        setup.watchClient(),
-                        setup.etcd(),
-                        setup.sources(),
-                        new AuthChangeSnapshots(resolver::takeSnapshot, resolver::users),
-                        resolver::takePendingSnapshot,
-                        setup.settings(),
-                        progress,
-                        setup.clock());
+        var sampler = newSampler();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             try {
                 start(threads, uploader::run);
@@ -187,7 +176,7 @@ public final class Archiver {
 
     private void runAudits() throws InterruptedException {
         while (true) {
-            Deadline.pause(setup.settings().pollEvery());
+            setup.clock().pause(setup.settings().pollEvery());
             var running = audit;
             try {
                 if (running.isPresent()) {
@@ -229,7 +218,7 @@ public final class Archiver {
             if (endpoint.isPresent()) {
                 return endpoint.get();
             }
-            Deadline.pause(setup.settings().retryDelay());
+            setup.clock().pause(setup.settings().retryDelay());
         }
     }
 
@@ -340,7 +329,7 @@ public final class Archiver {
                 if (spool.canResume(full.discardedBytes())) {
                     return;
                 }
-                stop.await(interval.toMillis(), TimeUnit.MILLISECONDS);
+                setup.clock().await(stop, interval);
             }
             progress.throwFailure();
         }
@@ -401,8 +390,7 @@ public final class Archiver {
                 // Check the next member immediately: a rolled-back cluster may soon pass the
                 // archived revision.
                 if (!(ended instanceof RolledBack)
-                        && stop.await(
-                                setup.settings().retryDelay().toMillis(), TimeUnit.MILLISECONDS)) {
+                        && setup.clock().await(stop, setup.settings().retryDelay())) {
                     break;
                 }
             }
@@ -459,7 +447,7 @@ public final class Archiver {
         } catch (OperatorException none) {
             progress.problem(String.valueOf(none.getMessage()));
         }
-        stop.await(setup.settings().retryDelay().toMillis(), TimeUnit.MILLISECONDS);
+        setup.clock().await(stop, setup.settings().retryDelay());
         return List.of();
     }
 
@@ -510,7 +498,7 @@ public final class Archiver {
                 setup.watchClient()
                         .watch(endpoint, lastEvents.isPresent() ? last : last + 1, WATCH_TIMEOUT)) {
             if (chain.check().digestsDue()
-                    || (lastEvents.isEmpty() && setup.sources().external())) {
+                    || (lastEvents.isEmpty() && setup.sources().mayBeRolledBack())) {
                 chain.consumer().cut();
                 var differing = chain.check().differences(endpoint);
                 if (!differing.isEmpty()) {
@@ -592,8 +580,32 @@ public final class Archiver {
                 progress.state(activity);
                 progress.problem(String.valueOf(trouble.getMessage()));
             }
-            stop.await(backoff.next().toMillis(), TimeUnit.MILLISECONDS);
+            setup.clock().await(stop, backoff.next());
         }
         return Optional.empty();
+    }
+
+    private ClusterSampler newSampler() {
+        return new ClusterSampler(
+                setup.watchClient(),
+                setup.etcd(),
+                setup.sources(),
+                new AuthChangeSnapshots(resolver::takeSnapshot, resolver::users),
+                resolver::takePendingSnapshot,
+                setup.settings(),
+                progress,
+                setup.clock());
+    }
+
+    /// Polls the revision and audits the chain once, as two threads of [#run] do regularly.
+    void poll() throws EtcdException, IOException, InterruptedException {
+        var endpoint = progress.endpoint();
+        if (endpoint.isPresent()) {
+            newSampler().pollRevision(endpoint.get());
+        }
+        var running = audit;
+        if (running.isPresent()) {
+            running.get().poll();
+        }
     }
 }

@@ -77,7 +77,7 @@ final class ChainAudit {
             storeDue = Deadline.EXPIRED;
         }
         if (storeDue.expired()) {
-            storeDue = Deadline.after(STORE_INTERVAL);
+            storeDue = Deadline.after(STORE_INTERVAL, setup.clock());
             readStore();
         }
         compareOtherWriters();

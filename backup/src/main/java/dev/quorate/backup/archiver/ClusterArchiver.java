@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Clock;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.encryption.AgeRecipients;
@@ -11,12 +12,11 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.WatchClient;
-import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
 
@@ -25,7 +25,6 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 
 /// Creates and owns an [Archiver] and its watch client for a cluster.
@@ -53,7 +52,7 @@ public final class ClusterArchiver implements AutoCloseable {
             String toolVersion,
             String user,
             Gate gate,
-            InstantSource clock) {}
+            Clock clock) {}
 
     /// Creates the archiver without starting it. This queries the cluster, because its ID is part
     /// of the lineage.
@@ -77,7 +76,7 @@ public final class ClusterArchiver implements AutoCloseable {
                 LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());
         var key = cluster.pki().signer();
         var repository = BackupRepository.of(context.store(), context.storeAddress(), cluster);
-        var changes = new GrpcWatchClient(cluster.credentials());
+        var changes = cluster.etcd().newWatchClient();
         var setup =
                 new ArchiverSetup(
                         record.uid(),
@@ -95,7 +94,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         cluster.state(),
                         context.gate(),
                         settings,
-                        Clock.of(context.clock()),
+                        context.clock(),
                         WriterId.ofThisProcess());
         return new ClusterArchiver(changes, new Archiver(setup, listener));
     }
@@ -109,8 +108,8 @@ public final class ClusterArchiver implements AutoCloseable {
         }
 
         @Override
-        public boolean external() {
-            return cluster.isExternal();
+        public boolean mayBeRolledBack() {
+            return !cluster.can(Capability.GUARD_HISTORY);
         }
     }
 

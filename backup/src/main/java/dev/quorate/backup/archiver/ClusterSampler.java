@@ -1,11 +1,11 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.Clock;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.SettledClock;
 import dev.quorate.backup.log.segment.HashKvSample;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
@@ -125,7 +125,7 @@ final class ClusterSampler {
 
     /// A linearizable read that starts after a revision was received returns at least that
     /// revision, unless the cluster was rolled back.
-    private void pollRevision(Endpoint endpoint) throws EtcdException, InterruptedException {
+    void pollRevision(Endpoint endpoint) throws EtcdException, InterruptedException {
         long known = progress.receivedRevision();
         var at = clock.instant();
         var settledAt = settledClock.instant();

@@ -83,15 +83,17 @@ final class MemberCheck {
     /// @throws EtcdException if another member should be tried
     List<RecordedState> differences(Endpoint member) throws EtcdException, InterruptedException {
         if (!setup.watchClient().readable(member, active.revision(), setup.settings().timeout())) {
-            nextAttempt = Deadline.after(RETRY_INTERVAL);
+            nextAttempt = Deadline.after(RETRY_INTERVAL, setup.clock());
             return List.of();
         }
-        Deadline.pause(
-                Duration.ofNanos(
-                        Math.max(
-                                0,
-                                resting.getOrDefault(member, Deadline.EXPIRED).remainingNanos())));
-        var reading = Stopwatch.start();
+        setup.clock()
+                .pause(
+                        Duration.ofNanos(
+                                Math.max(
+                                        0,
+                                        resting.getOrDefault(member, Deadline.EXPIRED)
+                                                .remainingNanos())));
+        var reading = Stopwatch.start(setup.clock());
         try (var snapshot =
                 MemberSnapshot.take(
                         setup.etcd(), member, ScratchDirectory.at(setup.state().scratch()))) {
@@ -107,7 +109,9 @@ final class MemberCheck {
         } catch (IOException | OperatorException failed) {
             return skip(member, String.valueOf(failed.getMessage()));
         } finally {
-            resting.put(member, Deadline.after(reading.elapsed().multipliedBy(REST_FACTOR)));
+            resting.put(
+                    member,
+                    Deadline.after(reading.elapsed().multipliedBy(REST_FACTOR), setup.clock()));
         }
     }
 
@@ -146,7 +150,7 @@ final class MemberCheck {
     }
 
     private List<RecordedState> skip(Endpoint member, String cause) {
-        nextAttempt = Deadline.after(RETRY_INTERVAL);
+        nextAttempt = Deadline.after(RETRY_INTERVAL, setup.clock());
         LOG.atWarn()
                 .addKeyValue("cluster", setup.repository().cluster())
                 .addKeyValue("member", member)

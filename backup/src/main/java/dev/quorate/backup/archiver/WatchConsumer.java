@@ -1,6 +1,7 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.Backoff;
+import dev.quorate.Clock;
 import dev.quorate.Deadline;
 import dev.quorate.Stopwatch;
 import dev.quorate.Text;
@@ -18,7 +19,6 @@ import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.manager.etcd.WatchStream.Change;
@@ -27,7 +27,6 @@ import dev.quorate.manager.etcd.WatchStream.Message;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +71,7 @@ final class WatchConsumer {
     private final ArchiverProgress progress;
     private final LeaseTtlFetcher leases;
     private final SigningKey key;
-    private final InstantSource clock;
+    private final Clock clock;
     private final WriterId writer;
     private final ChainDigests digests;
     private final Supplier<Optional<WatchOutcome>> interruption;
@@ -85,7 +84,7 @@ final class WatchConsumer {
     private boolean checkHasEvents;
     private int openEvents;
     private Deadline flushDue = Deadline.EXPIRED;
-    private Stopwatch sinceHeard = Stopwatch.start();
+    private Stopwatch sinceHeard;
     private final Backoff silenceMax = new Backoff(SILENCE_MIN, SILENCE_LIMIT);
     private Duration stalled = Duration.ZERO;
 
@@ -104,6 +103,7 @@ final class WatchConsumer {
         this.listener = listener;
         this.lineage = active.position().lineage();
         this.active = active;
+        this.sinceHeard = Stopwatch.start(setup.clock());
         this.digests = digests;
         this.spool = spool;
         this.gate = setup.gate();
@@ -126,7 +126,7 @@ final class WatchConsumer {
             throws IOException, InterruptedException {
         check = lastRevision;
         checkHasEvents = false;
-        sinceHeard = Stopwatch.start();
+        sinceHeard = Stopwatch.start(clock);
         try {
             while (true) {
                 var ended = step(stream);
@@ -217,7 +217,7 @@ final class WatchConsumer {
     }
 
     private Optional<WatchOutcome> take(Message message) throws IOException, InterruptedException {
-        sinceHeard = Stopwatch.start();
+        sinceHeard = Stopwatch.start(clock);
         silenceMax.reset();
         return switch (message) {
             case Message.Changed(var changes, var fragment) -> take(changes, fragment);
@@ -292,7 +292,7 @@ final class WatchConsumer {
             return;
         }
         if (active.empty()) {
-            flushDue = Deadline.after(settings.flushEvery());
+            flushDue = Deadline.after(settings.flushEvery(), clock);
         }
         earliest = progress.changeTimes.before(active.openRevision()).orElse(earliest);
         // After a jump back, the times stay in the wrong order, which is the record of that jump.

@@ -13,7 +13,7 @@ public interface WatchSources {
 
     /// Returns whether the cluster is external, so that it can be replaced without Quorate's
     /// knowledge.
-    default boolean external() {
+    default boolean mayBeRolledBack() {
         return false;
     }
 
@@ -22,6 +22,6 @@ public interface WatchSources {
     ///
     /// @param members the result of [#inOrder]
     default boolean allowsHashKv(List<Endpoint> members) {
-        return !external() || members.size() > 1;
+        return !mayBeRolledBack() || members.size() > 1;
     }
 }

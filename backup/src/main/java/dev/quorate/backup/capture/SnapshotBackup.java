@@ -41,6 +41,7 @@ import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
@@ -48,6 +49,7 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -125,7 +127,9 @@ public final class SnapshotBackup {
     public SnapshotBackup preferring(Optional<Installed> file) {
         // The next snapshot of an external cluster is compared with the end of this one. A restored
         // file has neither a write at its revision nor the Raft index of the new members.
-        installed = file.filter(_ -> !cluster.isExternal());
+        if (!ownerMayRestore()) {
+            installed = file;
+        }
         return this;
     }
 
@@ -179,9 +183,7 @@ public final class SnapshotBackup {
         }
         var file = scratch.newFile();
         try {
-            var download =
-                    new SnapshotDownload(
-                            cluster.name(), cluster.isExternal(), cluster.etcd(), clock, listener);
+            var download = new SnapshotDownload(cluster.spec(), cluster.etcd(), clock, listener);
 
             var context =
                     new UploadContext(
@@ -224,7 +226,7 @@ public final class SnapshotBackup {
                     repository.location(manifest));
             warnings.addAll(download.warnings());
             recordHistory(manifest, file, signer.verifyingKey()).ifPresent(warnings::add);
-            if (cluster.isExternal() && !assignment.confirmed()) {
+            if (ownerMayRestore() && !assignment.confirmed()) {
                 CurrentLineage.unverified(
                         cluster.state(),
                         known.lastRevision(),
@@ -249,7 +251,7 @@ public final class SnapshotBackup {
                 own.lineage(
                         lineages, LineageId.of(membership.clusterId(), incarnation), incarnation);
         boolean minority =
-                cluster.isExternal()
+                ownerMayRestore()
                         && new MinorityCheck(repository.clusterManifest(trusted), lineages)
                                 .isMinority(membership, lineage, incarnation);
         var findings = archiverFindings.orElse(ArchiverFindings.NONE);
@@ -284,7 +286,7 @@ public final class SnapshotBackup {
                         .readIfValid()
                         .filter(end -> end.lineage().equals(lineage.text()));
         // The owner of an external cluster may restore it at any time.
-        boolean followsRollback = cluster.isExternal() || archiverFindings.isPresent();
+        boolean followsRollback = ownerMayRestore() || archiverFindings.isPresent();
         return new PriorState(
                 lineage,
                 catalog.backups(),
@@ -326,7 +328,7 @@ public final class SnapshotBackup {
                 previous.isPresent()
                         ? describeBranching(previous.get(), manifest.lineage(), trusted)
                         : Optional.<String>empty();
-        Optional<LineageId> replaced = cluster.isExternal() ? previous : Optional.empty();
+        Optional<LineageId> replaced = ownerMayRestore() ? previous : Optional.empty();
         var end = Optional.<CurrentLineage.Point>empty();
         var restored = false;
         if (replaced.isPresent()) {
@@ -351,7 +353,7 @@ public final class SnapshotBackup {
                                     .orElse(0L));
             end = Optional.of(new CurrentLineage.Point(replaced.get().text(), revision));
         }
-        if (cluster.isExternal() && !manifest.suspect()) {
+        if (ownerMayRestore() && !manifest.suspect()) {
             try (var snapshot = SnapshotFile.open(file)) {
                 SnapshotEnd.file(state)
                         .write(
@@ -629,7 +631,7 @@ public final class SnapshotBackup {
             SigningKey signer)
             throws IOException, InterruptedException {
         var now = clock.instant();
-        var pki = cluster.pki();
+
         lock.check();
         var untrusted =
                 repository.claim(
@@ -646,18 +648,12 @@ public final class SnapshotBackup {
                                                         member.id(),
                                                         member.peerUrls()))
                                         .toList(),
-                                cluster.isExternal()
-                                        ? Map.of()
-                                        : Map.of(
-                                                "peer",
-                                                pem(pki.peerCaCertificate()),
-                                                "client",
-                                                pem(pki.clientCaCertificate())),
+                                caCertificates(),
                                 now),
                         signer);
         // If the owner of an external cluster replaces it later, the fork point is unknown.
         var replaced =
-                cluster.isExternal()
+                ownerMayRestore()
                         && repository.lineages(signer.verifyingKey()).manifests().stream()
                                 .anyMatch(other ->
                                         other.token().equals(record.incarnation())
@@ -669,7 +665,7 @@ public final class SnapshotBackup {
                         record.incarnation(),
                         "%016x".formatted(membership.clusterId()),
                         LineageOrigin.parse(record.origin()).filter(_ -> !replaced),
-                        cluster.isExternal()
+                        ownerMayRestore()
                                 ? now
                                 : record.inPlace()
                                         .map(ClusterRecord.InPlace::at)
@@ -688,5 +684,19 @@ public final class SnapshotBackup {
         } catch (CertificateEncodingException e) {
             throw new IllegalStateException("cannot encode the CA certificate", e);
         }
+    }
+
+    /// Returns whether the history can be rolled back or replaced without Quorate.
+    private boolean ownerMayRestore() {
+        return !cluster.can(Capability.GUARD_HISTORY);
+    }
+
+    private Map<String, String> caCertificates() throws IOException {
+        if (!cluster.can(Capability.ISSUE_CERTIFICATES)) {
+            return Map.of();
+        }
+        ClusterPki pki = cluster.pki();
+        return Map.of(
+                "peer", pem(pki.peerCaCertificate()), "client", pem(pki.clientCaCertificate()));
     }
 }

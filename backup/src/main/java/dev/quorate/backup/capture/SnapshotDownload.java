@@ -15,6 +15,8 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.BufferedOutputStream;
 import java.io.FilterOutputStream;
@@ -43,7 +45,7 @@ final class SnapshotDownload {
     private static final int BUFFER_BYTES = 256 << 10;
 
     private final String cluster;
-    private final boolean external;
+    private final ClusterSpec spec;
     private final Etcd etcd;
     private final InstantSource clock;
     private final TransferListener listener;
@@ -53,14 +55,9 @@ final class SnapshotDownload {
     /// The reports of verified snapshots, because verification reads the whole file.
     private final Map<Downloaded, SnapshotReport> verified = new ConcurrentHashMap<>();
 
-    SnapshotDownload(
-            String cluster,
-            boolean external,
-            Etcd etcd,
-            InstantSource clock,
-            TransferListener listener) {
-        this.cluster = cluster;
-        this.external = external;
+    SnapshotDownload(ClusterSpec spec, Etcd etcd, InstantSource clock, TransferListener listener) {
+        this.cluster = spec.name();
+        this.spec = spec;
         this.etcd = etcd;
         this.clock = clock;
         this.listener = listener;
@@ -109,9 +106,7 @@ final class SnapshotDownload {
             } catch (EtcdException failed) {
                 if (failed.kind() == EtcdException.Kind.DENIED) {
                     var text = String.valueOf(failed.getMessage());
-                    throw external
-                            ? AccessDenied.ofExternal(cluster, text, NO_BACKUP)
-                            : AccessDenied.of(cluster, text, NO_BACKUP);
+                    throw AccessDenied.of(spec, text, NO_BACKUP);
                 }
                 warnings.add(
                         "cannot get a snapshot from %s: %s"
@@ -214,7 +209,7 @@ final class SnapshotDownload {
     }
 
     private String replaceCommand(String member) {
-        return external
+        return !spec.can(Capability.CHANGE_MEMBERS)
                 ? "quorate dr runbook -c " + cluster
                 : "quorate member replace %s -c %s".formatted(member, cluster);
     }

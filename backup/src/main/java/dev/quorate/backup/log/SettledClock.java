@@ -1,7 +1,7 @@
 package dev.quorate.backup.log;
 
+import dev.quorate.Clock;
 import dev.quorate.Stopwatch;
-import dev.quorate.manager.control.Clock;
 
 import java.time.Duration;
 import java.time.Instant;

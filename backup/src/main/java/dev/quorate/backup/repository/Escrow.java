@@ -21,6 +21,7 @@ import dev.quorate.io.ContentDigest;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
@@ -175,7 +176,10 @@ public final class Escrow {
                     "the store has a newer escrow, so another manager is active or this state is an old copy; if this state is the right one, delete %s from the store"
                             .formatted(layout.escrowSequence()));
         }
-        var missing = stored.isEmpty() || record.external() ? "" : missingCaKey(pki);
+        var missing =
+                stored.isEmpty() || !spec.can(Capability.ISSUE_CERTIFICATES)
+                        ? ""
+                        : missingCaKey(pki);
         if (!missing.isEmpty()) {
             return Optional.of("the stored escrow may hold the last copy of a CA key: " + missing);
         }

@@ -34,9 +34,14 @@ public final class Stores {
     /// lock settings.
     public static BackupStore openOrCreate(StoreAddress address, StoreSettings settings)
             throws IOException {
+        createDirectory(address);
+        return open(address, settings);
+    }
+
+    /// Creates the directory of a store that is one, but not its parents.
+    public static void createDirectory(StoreAddress address) throws IOException {
         if (address instanceof StoreAddress.Directory(var path)) {
             DirectoryFiles.createRoot(path);
         }
-        return open(address, settings);
     }
 }

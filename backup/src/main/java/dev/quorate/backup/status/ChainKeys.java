@@ -7,6 +7,7 @@ import dev.quorate.backup.log.segment.SegmentEncryption;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -44,7 +45,7 @@ public final class ChainKeys {
         var keys =
                 new ChainKeys(
                         cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
-        if (cluster.isExternal()) {
+        if (!cluster.can(Capability.PROVISION)) {
             var signer = cluster.pki().signer();
             keys.newKey =
                     lineage -> {

@@ -2,9 +2,9 @@ package dev.quorate.backup.archiver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Clock;
 import dev.quorate.Deadline;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;

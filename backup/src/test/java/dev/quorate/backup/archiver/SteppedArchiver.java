@@ -11,7 +11,15 @@ public final class SteppedArchiver {
     private final Archiver archiver;
 
     public SteppedArchiver(ArchiverSetup setup) {
-        archiver = new Archiver(setup);
+        this(new Archiver(setup));
+    }
+
+    public SteppedArchiver(Archiver archiver) {
+        this.archiver = archiver;
+    }
+
+    public void poll() throws EtcdException, IOException, InterruptedException {
+        archiver.poll();
     }
 
     /// Watches the cluster until the archiver is stopped, for example by the fake watch.

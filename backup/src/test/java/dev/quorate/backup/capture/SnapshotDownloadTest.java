@@ -12,6 +12,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +39,18 @@ class SnapshotDownloadTest {
     private final Set<String> damaged = new HashSet<>();
     private final SnapshotDownload download =
             new SnapshotDownload(
-                    "c", false, members(), InstantSource.system(), TransferListener.none());
+                    new SpecReader(Path.of("/store"))
+                            .readStored(
+                                    "spec",
+                                    "{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata:"
+                                        + " {name: c}, spec: {version: 3.6.16, members: 1, hosts:"
+                                        + " [{name: h1, address: 127.0.0.1, local: true,"
+                                        + " clientPort: 2379, peerPort: 2380, dataDir:"
+                                        + " /data/h1}]}}")
+                            .orThrow(),
+                    members(),
+                    InstantSource.system(),
+                    TransferListener.none());
 
     @BeforeEach
     void write() {

@@ -2,7 +2,7 @@ package dev.quorate.backup.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.control.Clock;
+import dev.quorate.Clock;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

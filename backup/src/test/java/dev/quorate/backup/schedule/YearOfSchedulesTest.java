@@ -12,6 +12,7 @@ import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.ScheduleDecision.Later;
 import dev.quorate.backup.schedule.ScheduleDecision.Reason;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
@@ -98,7 +99,7 @@ class YearOfSchedulesTest {
             this.daemons = daemons;
             this.store = store;
             this.quorum = quorum;
-            new ClusterRegistry(stateRoot, () -> now, new Random(1))
+            new ClusterRegistry(stateRoot, ClusterConnector.system(() -> now), new Random(1))
                     .prepare(spec(cron), "", Optional.empty())
                     .close();
         }
@@ -115,7 +116,8 @@ class YearOfSchedulesTest {
         private void live(Instant until) throws Exception {
             killedAt = until;
             try (var cluster =
-                    Cluster.open(stateRoot, stateRoot.cluster("c").orElseThrow(), () -> now)) {
+                    ClusterConnector.system(() -> now)
+                            .open(stateRoot, stateRoot.cluster("c").orElseThrow())) {
                 var records = new ScheduleRecords(cluster.state());
                 var runner = new ScheduleRunner(cluster, kind, this::work, "daemon", () -> now);
                 while (now.isBefore(until)) {
@@ -255,10 +257,11 @@ class YearOfSchedulesTest {
     /// Opens a cluster with nightly snapshots; the first is due by the second day.
     private Cluster opened(Instant now) throws IOException {
         var stateRoot = ManagerState.open(directory);
-        new ClusterRegistry(stateRoot, () -> START, new Random(1))
+        new ClusterRegistry(stateRoot, ClusterConnector.system(() -> START), new Random(1))
                 .prepare(spec("30 2 * * *"), "", Optional.empty())
                 .close();
-        return Cluster.open(stateRoot, stateRoot.cluster("c").orElseThrow(), () -> now);
+        return ClusterConnector.system(() -> now)
+                .open(stateRoot, stateRoot.cluster("c").orElseThrow());
     }
 
     /// Covers noon to noon around both daylight saving changes, with no daemon in between.

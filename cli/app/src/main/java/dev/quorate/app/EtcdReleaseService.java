@@ -2,7 +2,9 @@ package dev.quorate.app;
 
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
+import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Lists and installs the etcd releases on this machine.
-public record EtcdReleaseService(AppContext app) {
+public record EtcdReleaseService(Machine machine) {
     /// An etcd release that is available on this machine.
     ///
     /// @param sha256 the digest of the `etcd` binary
@@ -38,7 +40,7 @@ public record EtcdReleaseService(AppContext app) {
 
     /// Returns the releases in search order.
     public List<Release> list() throws IOException, InterruptedException {
-        return app.releases().list().stream()
+        return EtcdReleases.on(machine).list().stream()
                 .map(release ->
                         new Release(
                                 release.version().toString(),
@@ -62,7 +64,7 @@ public record EtcdReleaseService(AppContext app) {
             ProgressListener listener)
             throws IOException, InterruptedException {
         try (var progress = new InstallProgress(listener)) {
-            var releases = app.releases().forPlatform(platform);
+            var releases = EtcdReleases.on(machine).forPlatform(platform);
             return installed(
                     from == null
                             ? releases.install(version, progress)

@@ -31,7 +31,7 @@ public record HostInspection(
 
     private static HostInspection inspect(Cluster cluster, HostSpec host) {
         try {
-            var facts = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
+            var facts = cluster.hosts().inspect(host, Cluster.PROBE_TIMEOUT);
             if (facts.isEmpty()) {
                 return new HostInspection(
                         host, Optional.empty(), Optional.of("its disk is not responding"), true);

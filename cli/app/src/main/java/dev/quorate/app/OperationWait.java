@@ -26,7 +26,7 @@ public final class OperationWait {
     /// @throws OperatorException [Failure#BUSY] if the lock is still held after `timeout`
     public static void awaitFree(Cluster cluster, Duration timeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var deadline = Deadline.after(timeout);
+        var deadline = Deadline.after(timeout, cluster.clock());
         var announced = false;
         while (true) {
             var holder =
@@ -44,16 +44,16 @@ public final class OperationWait {
                                 .formatted(holder.get().command(), holder.get().user()));
                 announced = true;
             }
-            Deadline.pause(POLL_INTERVAL);
+            cluster.clock().pause(POLL_INTERVAL);
         }
     }
 
     /// Waits for a cluster that may not exist yet, in case another command is creating it.
     public static void awaitFree(
-            AppContext app, String name, Duration timeout, ProgressListener progress)
+            Clusters clusters, String name, Duration timeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        if (app.managerState().cluster(name).isPresent()) {
-            try (var cluster = app.clusters().open(name)) {
+        if (clusters.managerState().cluster(name).isPresent()) {
+            try (var cluster = clusters.registry().open(name)) {
                 awaitFree(cluster, timeout, progress);
             }
         }

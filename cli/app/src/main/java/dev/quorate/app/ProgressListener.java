@@ -2,7 +2,7 @@ package dev.quorate.app;
 
 import dev.quorate.NoticeListener;
 import dev.quorate.backup.format.TransferListener;
-import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.apply.OperationListener;
 
 /// Receives progress from a service. A listener only displays; it never influences the work.
 public interface ProgressListener extends NoticeListener {

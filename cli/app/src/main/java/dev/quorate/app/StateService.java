@@ -14,9 +14,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /// Moves Quorate's own state between files and etcd.
-public record StateService(AppContext app) {
+public record StateService(Clusters clusters, Map<String, String> variables) {
     private static final String FILE = ManagerIdentity.FILE_SCHEME;
 
     /// The plan or result of `state migrate`.
@@ -29,12 +30,13 @@ public record StateService(AppContext app) {
 
     /// @param change false to only check that the state can be moved
     public Migration migrate(String url, boolean change, Caller caller) throws IOException {
-        var configured = app.variables().getOrDefault(EtcdStateSettings.URL, "");
-        var from = configured.isEmpty() ? FILE + app.stateRoot() : etcdUrl(configured);
+        var configured = variables.getOrDefault(EtcdStateSettings.URL, "");
+        var from = configured.isEmpty() ? FILE + clusters.stateRoot() : etcdUrl(configured);
         var to = target(url, from);
         var connections = new ArrayList<SharedStates>();
         // Each connection starts without local copies, so that its files come from etcd.
-        var scratch = ScratchDirectory.at(ManagerState.open(app.stateRoot()).scratch()).newFile();
+        var scratch =
+                ScratchDirectory.at(ManagerState.open(clusters.stateRoot()).scratch()).newFile();
         try (var _ = deleteOnExit(scratch);
                 Closeable _ = () -> connections.forEach(SharedStates::close)) {
             var source = open(from, scratch.resolve("source"), connections);
@@ -47,7 +49,7 @@ public record StateService(AppContext app) {
                         () -> open(to, scratch.resolve("check"), connections).stateStore(),
                         caller.user());
                 if (from.startsWith(FILE)) {
-                    StateMigration.replaceWithCopies(app.managerState(to));
+                    StateMigration.replaceWithCopies(clusters.managerState(to));
                 }
             }
             return new Migration(from, to, source.clusters(), change, warnings);
@@ -83,13 +85,14 @@ public record StateService(AppContext app) {
         if (to.equals(from)) {
             throw ErrorCode.CONFIG_INVALID.error(
                     "QUORATE_STATE already names " + to,
-                    "unset QUORATE_STATE  # to move the state from %s".formatted(app.stateRoot()));
+                    "unset QUORATE_STATE  # to move the state from %s"
+                            .formatted(clusters.stateRoot()));
         }
         return to;
     }
 
     private String etcdUrl(String url) {
-        return EtcdStateSettings.parse(url, app.variables()).url();
+        return EtcdStateSettings.parse(url, variables).url();
     }
 
     private static OperatorException invalid(String problem) {
@@ -104,6 +107,6 @@ public record StateService(AppContext app) {
             return ManagerState.open(Path.of(url.substring(FILE.length())));
         }
         connections.add(new SharedStates());
-        return connections.getLast().open(url, app.variables(), copies);
+        return connections.getLast().open(url, variables, copies);
     }
 }

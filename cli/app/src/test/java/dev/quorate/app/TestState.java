@@ -1,5 +1,14 @@
 package dev.quorate.app;
 
+import dev.quorate.app.status.FactReader;
+import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.rules.StatusRules;
+import dev.quorate.app.wiring.Services;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -8,6 +17,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,8 +32,8 @@ public record TestState(Path stateRoot) {
                 "PATH", System.getenv("PATH"));
     }
 
-    public AppContext app() {
-        return new AppContext(variables(), InstantSource.system(), stateRoot.getFileSystem());
+    public Services services() {
+        return Services.system(variables(), InstantSource.system());
     }
 
     /// Registers a single-member cluster without starting it.
@@ -32,12 +42,25 @@ public record TestState(Path stateRoot) {
     }
 
     public void register(String name, InstantSource clock) throws IOException {
-        var app = new AppContext(variables(), clock, stateRoot.getFileSystem());
+        var services = Services.system(variables(), clock);
         var spec =
                 new LocalClusterSpec(TestPorts.of(stateRoot), Set.of())
                         .create(name, 1, EtcdVersion.DEFAULT, stateRoot.resolve("data"));
-        try (var cluster = app.clusters().prepare(spec, "", Optional.empty())) {
+        try (var cluster = services.clusters().registry().prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
         }
+    }
+
+    /// Returns the conditions of some types that the daemon would find with this spec and view.
+    public static List<Condition> conditions(
+            Cluster cluster, ClusterSpec spec, ClusterView view, Condition.Type... types)
+            throws IOException {
+        var probe = new LiveStatus.Probe(view, List.of(), ClusterFacts.Checks.NONE);
+        var backups = FactReader.backups(cluster.state(), spec, true, view::at);
+        var facts =
+                FactReader.inDaemon(cluster.state(), view.at(), probe, backups, Optional.empty());
+        return StatusRules.conditions(facts).stream()
+                .filter(each -> List.of(types).contains(each.type()))
+                .toList();
     }
 }

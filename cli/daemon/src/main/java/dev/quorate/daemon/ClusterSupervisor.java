@@ -9,9 +9,10 @@ import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.automation.RemoteProbes;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.notify.DaemonConfig;
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Conditions;
 import dev.quorate.app.status.ServiceStatus;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.rules.AutomationRules;
+import dev.quorate.app.wiring.Ports;
 import dev.quorate.daemon.metrics.ClusterCollector;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -27,7 +28,6 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -117,27 +117,29 @@ final class ClusterSupervisor implements AutoCloseable {
             ClusterReconciler.Binaries binaries,
             Jobs jobs,
             Metrics metrics,
-            InstantSource clock,
+            Ports ports,
             BooleanSupplier stopping) {
         this.directory = directory;
         this.lock = lock;
         this.binaries = binaries;
         this.metrics = metrics;
         this.stopping = stopping;
-        var probes = new RemoteProbes(directory, clock);
+        var probes = new RemoteProbes(directory, ports.connector(), ports.stores());
         this.shared =
                 directory.stateStore().shared()
                         ? Optional.of(
                                 new ClusterAssignment(directory, probes, MonotonicClock.SYSTEM))
                         : Optional.empty();
         shared.ifPresent(_ -> metrics.remote(probes));
-        this.automation = new AutomationService(directory, DaemonWatch::new, jobs, clock);
+        this.automation =
+                new AutomationService(
+                        directory, DaemonWatch::new, jobs, ports.connector(), ports.stores());
         this.backups = new BackupSupervisor(automation);
         this.logs = new PeriodicTask(LOG_ROTATION_INTERVAL, automation::rotateLogs);
         // This thread is never joined, because a disk may hang.
         Thread.ofPlatform().daemon().name("member-logs").start(logs);
         metrics.archives(backups::archiver);
-        this.notifier = new Notifier(config, directory.root(), clock);
+        this.notifier = new Notifier(config, directory.root(), ports.clock());
         this.others = new OtherClusters(automation, metrics, notifier);
         metrics.notifications(notifier::queueLengths);
         this.heartbeats =
@@ -212,7 +214,7 @@ final class ClusterSupervisor implements AutoCloseable {
     private void prepare(ClusterAssignment locks, List<String> names) throws InterruptedException {
         var outage = directory.stateStore().problem();
         if (outage.isPresent() && !outageLogged) {
-            LOG.warn("{}", Conditions.stateUnavailable(outage.get()).message());
+            LOG.warn("{}", AutomationRules.stateUnavailable(outage.get()).message());
         } else if (outage.isEmpty() && outageLogged) {
             LOG.info("the state is available again");
         }

@@ -1,7 +1,7 @@
 package dev.quorate.daemon;
 
 import dev.quorate.app.status.ActiveConditions;
-import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -78,20 +78,20 @@ final class ConditionMonitor {
     private static Optional<Condition> find(Condition wanted, List<Condition> all) {
         return all.stream()
                 .filter(each ->
-                        each.type() == wanted.type() && each.subject().equals(wanted.subject()))
+                        each.reason() == wanted.reason() && each.subject().equals(wanted.subject()))
                 .findFirst();
     }
 
     static void log(Transition transition) {
         var condition = transition.condition();
-        if (condition.type() == Condition.Type.STATE_UNAVAILABLE) {
+        if (condition.reason() == Condition.Reason.STATE_UNAVAILABLE) {
             // The supervisor logs the outage once for all clusters.
             return;
         }
         var event =
                 (transition.ended() || !condition.needsAttention() ? LOG.atInfo() : LOG.atWarn())
                         .addKeyValue("cluster", transition.cluster())
-                        .addKeyValue("condition", condition.type().text())
+                        .addKeyValue("condition", condition.reason().text())
                         .addKeyValue("severity", condition.severity().text());
         if (!transition.ended() && condition.remedy().isPresent()) {
             event = event.addKeyValue("next", condition.remedy().get());

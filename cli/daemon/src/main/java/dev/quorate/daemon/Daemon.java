@@ -8,6 +8,7 @@ import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.ServiceStatus;
+import dev.quorate.app.wiring.Ports;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -18,7 +19,6 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +41,7 @@ public final class Daemon {
     private final Jobs jobs;
     private final Metrics metrics;
     private final HttpListener listener;
-    private final InstantSource clock;
+    private final Ports ports;
     private final SystemdNotifier systemd = new SystemdNotifier();
     private final CountDownLatch stop = new CountDownLatch(1);
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -55,14 +55,14 @@ public final class Daemon {
             Jobs jobs,
             Metrics metrics,
             HttpListener listener,
-            InstantSource clock) {
+            Ports ports) {
         this.directory = directory;
         this.config = DaemonConfig.read(directory.root());
         this.binaries = binaries;
         this.jobs = jobs;
         this.metrics = metrics;
         this.listener = listener;
-        this.clock = clock;
+        this.ports = ports;
     }
 
     /// Runs until [#stop] is called.
@@ -184,7 +184,7 @@ public final class Daemon {
                                 binaries,
                                 jobs,
                                 metrics,
-                                clock,
+                                ports,
                                 this::stopping)) {
             while (!stopping() && clusters.holdsLock()) {
                 directory.requireSupported();

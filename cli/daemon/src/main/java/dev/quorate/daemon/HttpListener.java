@@ -5,7 +5,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.DashboardAddress;
 import dev.quorate.app.wiring.Services;
@@ -54,18 +53,21 @@ public final class HttpListener implements AutoCloseable {
 
     /// Serves the metrics, the API and the dashboard.
     public static HttpListener of(
-            AppContext app,
+            Services services,
             Metrics metrics,
             AgeIdentities identities,
             ListenAddress listen,
             Optional<ServerCertificate> certificate,
             MonotonicClock clock) {
-        var services = new Services(app);
+
         var live = services.liveStatus(metrics);
         var activity = services.activity(identities);
         var api = new Api(services, live, activity);
         var pages = new Pages(live, activity, services.operations());
-        var access = new AccessControl(new Credentials(app.stateRoot(), app.clock()), certificate);
+        var access =
+                new AccessControl(
+                        new Credentials(services.clusters().stateRoot(), services.clock()),
+                        certificate);
         Handler restricted = request -> (Api.covers(request) ? api : pages).handle(request);
         return new HttpListener(
                 listen,

@@ -3,7 +3,6 @@ package dev.quorate.daemon;
 import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
-import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleDecision;
@@ -180,7 +179,7 @@ final class JobDispatcher implements AutoCloseable {
         try (var cluster = automation.open(state)) {
             var permits =
                     stores.computeIfAbsent(
-                            ClusterStore.address(automation.directory(), cluster).identity(),
+                            cluster.backupStore().identity(),
                             _ -> new Semaphore(JobScheduler.THREADS - 1));
             if (!permits.tryAcquire()) {
                 return;

@@ -4,8 +4,8 @@ import dev.quorate.Backoff;
 import dev.quorate.app.notify.Alert;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.Outbox;
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Incident;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Incident;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +72,7 @@ final class Notifier implements AutoCloseable {
                 alerts.add(Alert.of(cluster, condition, incident, config.labels(), now));
                 if (incident.isConsequence(condition)) {
                     consequences.put(alerts.getLast().labels(), now);
-                } else if (condition.type() == Condition.Type.ARCHIVE_FAILING) {
+                } else if (condition.reason() == Condition.Reason.ARCHIVE_FAILING) {
                     // The archiver often notices an outage before the probes have confirmed it.
                     condition
                             .since()

@@ -7,7 +7,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.activity.ActivityService;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.StatusService;
@@ -61,7 +60,7 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
             throw notFound(request);
         }
         var name = path.group(1);
-        var to = time(request, "to").orElseGet(services.app().clock()::instant);
+        var to = time(request, "to").orElseGet(services.clock()::instant);
         var from = time(request, "from").orElse(to.minus(DEFAULT_RANGE));
         if (!from.isBefore(to)) {
             throw invalid("from must be before to");
@@ -69,19 +68,17 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
         return switch (Objects.requireNonNullElse(path.group(2), "")) {
             case "" -> services.status().status(name, StatusService.PROBE_TIMEOUT);
             case "/history" -> {
-                try (var cluster = services.app().open(name)) {
+                try (var cluster = services.clusters().open(name)) {
                     yield new Items<>(services.operations().history(cluster));
                 }
             }
             case "/backups" -> {
-                try (var scope =
-                        BackupScope.openForReading(services.app(), name, Optional.empty())) {
+                try (var scope = services.repositories().openForReading(name, Optional.empty())) {
                     yield services.backups(scope).list(ProgressListener.NONE);
                 }
             }
             case "/window" -> {
-                try (var scope =
-                        BackupScope.openForReading(services.app(), name, Optional.empty())) {
+                try (var scope = services.repositories().openForReading(name, Optional.empty())) {
                     yield services.backups(scope).window(ProgressListener.NONE);
                 }
             }

@@ -3,7 +3,7 @@ package dev.quorate.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.status.ActiveConditions;
-import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -40,18 +40,24 @@ class ConditionMonitorTest {
                                 (each.ended() ? "ended " : "began ") + each.condition().message()));
     }
 
-    private static Condition condition(Condition.Type type, String subject, String message) {
+    private static Condition condition(Condition.Reason type, String subject, String message) {
         return new Condition(
-                type, type.severity(), subject, message, Optional.empty(), Optional.empty());
+                type.type(),
+                type,
+                type.severity(),
+                subject,
+                message,
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static Condition down(String member) {
-        return condition(Condition.Type.MEMBER_UNHEALTHY, member, member);
+        return condition(Condition.Reason.MEMBER_UNHEALTHY, member, member);
     }
 
     @ParameterizedTest
     @EnumSource
-    void reportsOnceDespiteChangingMessagesAndARestart(Condition.Type type) throws IOException {
+    void reportsOnceDespiteChangingMessagesAndARestart(Condition.Reason type) throws IOException {
         var first = monitor();
         first.check(List.of(condition(type, "", "a")), NOON);
         first.check(List.of(condition(type, "", "b")), NOON);

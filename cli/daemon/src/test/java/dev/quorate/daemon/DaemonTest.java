@@ -3,7 +3,10 @@ package dev.quorate.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.wiring.Ports;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.daemon.metrics.Metrics;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
@@ -54,7 +57,8 @@ class DaemonTest {
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
-        new ClusterRegistry(state, InstantSource.system(), new SecureRandom())
+        new ClusterRegistry(
+                        state, ClusterConnector.system(InstantSource.system()), new SecureRandom())
                 .prepare(spec, "", Optional.empty())
                 .close();
         var log = Files.createDirectory(directory.resolve("data")).resolve("local-1.log");
@@ -86,10 +90,14 @@ class DaemonTest {
                 version -> {
                     throw new IOException("this test does not need etcd " + version);
                 },
-                new Jobs(state, InstantSource.system(), Map.of()),
+                new Jobs(
+                        state,
+                        ClusterConnector.system(InstantSource.system()),
+                        Stores::open,
+                        Map.of()),
                 new Metrics("1", InstantSource.system()),
                 HttpListenerTest.listener(state.root(), new ListenAddress.Off()),
-                InstantSource.system());
+                Ports.system(Map.of(), InstantSource.system()));
     }
 
     static void run(Daemon daemon) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.metrics.Metrics;
 
@@ -34,10 +34,11 @@ class HttpListenerTest {
     }
 
     private static HttpListener listener(Path root, ListenAddress address, MonotonicClock clock) {
-        var app = new AppContext(Map.of("QUORATE_HOME", root.toString()), InstantSource.system());
+        var services =
+                Services.system(Map.of("QUORATE_HOME", root.toString()), InstantSource.system());
         return HttpListener.of(
-                app,
-                new Metrics("1", app.clock()),
+                services,
+                new Metrics("1", services.clock()),
                 AgeIdentities.NONE,
                 address,
                 Optional.empty(),

@@ -2,9 +2,11 @@ package dev.quorate.daemon;
 
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.JobType;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
@@ -50,7 +52,7 @@ class JobDispatcherTest {
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
         var yesterday = InstantSource.fixed(Instant.now().minus(Duration.ofDays(1)));
-        new ClusterRegistry(stateRoot, yesterday, new SecureRandom())
+        new ClusterRegistry(stateRoot, ClusterConnector.system(yesterday), new SecureRandom())
                 .prepare(spec, "", Optional.empty())
                 .close();
         cluster = stateRoot.cluster("dev").orElseThrow();
@@ -58,10 +60,19 @@ class JobDispatcherTest {
     }
 
     private JobDispatcher dispatcher(Job snapshot, InstantSource clock) {
-        var jobs = new Jobs(stateRoot, clock, Map.of(JobType.SNAPSHOT, snapshot));
+        var jobs =
+                new Jobs(
+                        stateRoot,
+                        ClusterConnector.system(clock),
+                        Stores::open,
+                        Map.of(JobType.SNAPSHOT, snapshot));
         return new JobDispatcher(
                 new AutomationService(
-                        stateRoot, _ -> new LostClusterTest.ActiveDaemon(), jobs, clock),
+                        stateRoot,
+                        _ -> new LostClusterTest.ActiveDaemon(),
+                        jobs,
+                        ClusterConnector.system(clock),
+                        Stores::open),
                 Duration.ZERO);
     }
 

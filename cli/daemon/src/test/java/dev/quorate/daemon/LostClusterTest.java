@@ -14,8 +14,10 @@ import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
@@ -83,7 +85,11 @@ class LostClusterTest {
     private ArchiveLoop archiveLoop(ClusterReconciler.Supervisor watch) {
         return new ArchiveLoop(
                 new AutomationService(
-                        stateRoot, _ -> watch, new Jobs(stateRoot, CLOCK, Map.of()), CLOCK),
+                        stateRoot,
+                        _ -> watch,
+                        new Jobs(stateRoot, ClusterConnector.system(CLOCK), Stores::open, Map.of()),
+                        ClusterConnector.system(CLOCK),
+                        Stores::open),
                 cluster.state(),
                 ChangeListener.NONE);
     }
@@ -101,7 +107,7 @@ class LostClusterTest {
         var spec =
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, root.resolve("data"));
-        return new ClusterRegistry(stateRoot, CLOCK, new SecureRandom())
+        return new ClusterRegistry(stateRoot, ClusterConnector.system(CLOCK), new SecureRandom())
                 .prepare(spec, "", Optional.empty());
     }
 
@@ -111,7 +117,7 @@ class LostClusterTest {
 
     private void expectStored() throws Exception {
         DaemonTest.await(() -> SpoolState.of(cluster.state()).segments() == 0);
-        try (var opened = ClusterStore.open(stateRoot, cluster)) {
+        try (var opened = ClusterStore.open(Stores::open, cluster)) {
             assertThat(opened.log(cluster).catalog().segments())
                     .extracting(Entry::last)
                     .containsExactly(4L);
@@ -173,7 +179,7 @@ class LostClusterTest {
 
         archiveLoop(new ActiveDaemon()).run();
 
-        try (var opened = ClusterStore.open(stateRoot, cluster)) {
+        try (var opened = ClusterStore.open(Stores::open, cluster)) {
             var log = opened.log(cluster).catalog();
             assertThat(log.segments()).extracting(Entry::last).containsExactly(7L);
             assertThat(log.runsMissingStart(_ -> ChainKey.NONE)).isEmpty();
@@ -208,7 +214,7 @@ class LostClusterTest {
                         List.of(),
                         Map.of(),
                         Instant.EPOCH);
-        try (var opened = ClusterStore.open(stateRoot, cluster)) {
+        try (var opened = ClusterStore.open(Stores::open, cluster)) {
             opened.repository().claim(manifest, cluster.pki().signer());
         }
     }
@@ -217,7 +223,8 @@ class LostClusterTest {
         is(State.DESTROYED);
         cluster.close();
         prepare().close();
-        cluster = Cluster.open(stateRoot, stateRoot.retired("dev").getFirst(), CLOCK);
+        cluster =
+                ClusterConnector.system(CLOCK).open(stateRoot, stateRoot.retired("dev").getFirst());
     }
 
     @Test

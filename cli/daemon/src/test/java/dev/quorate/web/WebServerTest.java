@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.Credentials.Kind;
 import dev.quorate.app.wiring.Services;
@@ -184,9 +183,7 @@ class WebServerTest {
         }
         assertThat(get("/", LOCAL, bearer).status()).isEqualTo(200);
 
-        var access =
-                new Services(new AppContext(Map.of("QUORATE_HOME", root.toString()), () -> now))
-                        .access();
+        var access = Services.system(Map.of("QUORATE_HOME", root.toString()), () -> now).access();
         access.revoke(token.credential().id());
         assertThat(get("/", LOCAL, bearer).status()).isEqualTo(401);
         assertThat(get("/", LOCAL, other).status()).isEqualTo(200);

@@ -1,7 +1,6 @@
 package dev.quorate.cli.admin;
 
 import dev.quorate.app.notify.DaemonConfig;
-import dev.quorate.app.systemd.DaemonInstaller;
 import dev.quorate.app.systemd.DaemonInstaller.Plan;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
@@ -48,10 +47,10 @@ public final class DaemonInstallCommand extends BaseCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         // A daemon that works must not be replaced by one that exits at once.
-        var config = DaemonConfig.read(app().managerState().root());
+        var config = DaemonConfig.read(clusters().managerState().root());
         var wanted = server.or(config);
         var _ = server.load(wanted);
-        var installer = new DaemonInstaller(app());
+        var installer = services().daemonInstaller();
         var plan = installer.plan(config, wanted, !noCredentials);
         if (options.dryRun) {
             describe(plan);

@@ -79,7 +79,7 @@ public final class DaemonRunCommand extends BaseCommand {
         if (specs.isEmpty() != (signingKey == null)) {
             throw usageError("--spec and --signing-key must be used together");
         }
-        var options = server.or(DaemonConfig.read(app().stateRoot()));
+        var options = server.or(DaemonConfig.read(clusters().stateRoot()));
         var json = options.logFormat().equals(Optional.of("json"));
         // This comes early, because the first logger that is created decides the log format.
         DaemonLog.configure(
@@ -109,9 +109,10 @@ public final class DaemonRunCommand extends BaseCommand {
                                 .formatted(cluster.name(), cluster.store(), cluster.signer()));
             }
         }
-        var home = app().managerState();
-        ClusterReconciler.Binaries binaries = version -> app().binaries(version, progress);
-        var metrics = new Metrics(BuildVersion.read(), app().clock());
+        var home = clusters().managerState();
+        ClusterReconciler.Binaries binaries =
+                version -> services().ports().installer().binaries(version, progress);
+        var metrics = new Metrics(BuildVersion.read(), services().clock());
         var daemon =
                 new Daemon(
                         home,
@@ -119,13 +120,13 @@ public final class DaemonRunCommand extends BaseCommand {
                         services().jobs(binaries, identities),
                         metrics,
                         HttpListener.of(
-                                app(),
+                                services(),
                                 metrics,
                                 identities,
                                 loaded.listen(),
                                 loaded.certificate(),
                                 MonotonicClock.SYSTEM),
-                        app().clock());
+                        services().ports());
         var hook = new Thread(() -> stop(daemon), "stop");
         Runtime.getRuntime().addShutdownHook(hook);
         try {

@@ -1,9 +1,9 @@
 package dev.quorate.cli.admin;
 
 import dev.quorate.Text;
-import dev.quorate.app.status.DaemonDecision;
 import dev.quorate.app.status.DaemonStatus;
 import dev.quorate.app.status.ServiceStatus;
+import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -112,7 +112,7 @@ public final class DaemonStatusCommand extends BaseCommand {
             for (var condition : cluster.conditions()) {
                 conditions.row(
                         cluster.name(),
-                        condition.type().text(),
+                        condition.reason().text(),
                         condition.severity().text(),
                         condition.since().map(Text::time).orElse(""),
                         condition.message());

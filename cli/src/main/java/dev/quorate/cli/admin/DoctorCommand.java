@@ -28,7 +28,7 @@ public final class DoctorCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var report = new Doctor(app()).run();
+        var report = services().doctor().run();
         terminal().print(report, output.format, this::printText);
         return switch (report.verdict()) {
             case OK -> ExitCode.DONE;

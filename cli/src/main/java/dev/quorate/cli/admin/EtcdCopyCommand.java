@@ -1,6 +1,5 @@
 package dev.quorate.cli.admin;
 
-import dev.quorate.app.host.ExternalBinaries;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
@@ -29,7 +28,7 @@ public final class EtcdCopyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var copy = ExternalBinaries.copy(app(), option.name, terminal);
+        var copy = services().clusterBinaries().copy(option.name, terminal);
         terminal.print(
                 copy,
                 output.format,

@@ -84,7 +84,7 @@ public final class EtcdInstallCommand extends BaseCommand {
 
     private Platform platform() {
         if (platform == null) {
-            return app().machine().platform();
+            return services().machine().platform();
         }
         return Platform.SERVERS.stream()
                 .filter(known -> known.toString().equals(platform))

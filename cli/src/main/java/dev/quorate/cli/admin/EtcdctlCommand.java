@@ -40,15 +40,15 @@ public final class EtcdctlCommand extends BaseCommand {
         var terminal = terminal();
         var command = new ArrayList<String>();
         ProcessBuilder etcdctl;
-        try (var cluster = app().open(option.name)) {
-            var binaries = services().clusters().binaries(cluster, terminal);
+        try (var cluster = clusters().open(option.name)) {
+            var binaries = services().clusterChanges().binaries(cluster, terminal);
             command.add(binaries.verified(EtcdBinary.ETCDCTL).toString());
             command.addAll(arguments);
             etcdctl = new ProcessBuilder(command).inheritIO();
             etcdctl.environment()
                     .keySet()
                     .removeIf(name -> name.matches("ETCDCTL_.*|(?i)https?_proxy"));
-            etcdctl.environment().putAll(services().clusters().etcdctlVariables(cluster));
+            etcdctl.environment().putAll(services().clusterChanges().etcdctlVariables(cluster));
             var login = cluster.credentials().login();
             if (login.isPresent()
                     && arguments.stream().noneMatch(word -> word.matches("--user(=.*)?"))) {

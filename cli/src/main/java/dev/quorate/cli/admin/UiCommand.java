@@ -91,7 +91,7 @@ public final class UiCommand extends BaseCommand {
                         "The link works once, within %s."
                                 .formatted(Text.duration(Credentials.LINK_LIFETIME)));
         var url = URI.create(link.url());
-        var machine = app().machine();
+        var machine = services().machine();
         if (url.getScheme().equals("http") && machine.container()) {
             terminal()
                     .note(
@@ -106,7 +106,8 @@ public final class UiCommand extends BaseCommand {
                                             + " network.");
         } else if (url.getScheme().equals("http")) {
             // sshd sets this to the client's address and port, then the server's address and port.
-            var connection = app().variables().getOrDefault("SSH_CONNECTION", "").split(" ", -1);
+            var connection =
+                    environment().variables().getOrDefault("SSH_CONNECTION", "").split(" ", -1);
             terminal()
                     .note(
                             "To open it on another machine, first run there: ssh -N -L %d:%s %s"

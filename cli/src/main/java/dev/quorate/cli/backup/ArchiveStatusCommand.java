@@ -105,7 +105,7 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
     }
 
     private String ago(Instant time) {
-        return Text.ago(Duration.between(time, app().clock().instant()));
+        return Text.ago(Duration.between(time, services().clock().instant()));
     }
 
     private void field(String name, String value) {

@@ -38,7 +38,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var terminal = terminal();
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = clusters().open(option.required())) {
             var service = services().inventory(cluster);
             var inventory = service.scan();
             var loss = inventory.loss();
@@ -47,6 +47,13 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             var history = lineage.flatMap(CurrentLineage::lost).map(CurrentLineage.Point::text);
             history.ifPresent(
                     end -> terminal.note("Missing from the cluster: the history up to " + end));
+            if (history.isEmpty()) {
+                history = lineage.flatMap(CurrentLineage::previous);
+                history.ifPresent(old ->
+                        terminal.note(
+                                "Missing from the cluster: any writes in lineage %s that its owner has rolled back"
+                                        .formatted(old)));
+            }
             var mismatches =
                     service.openMismatches().stream().map(HistoryFindings.Mismatch::text).toList();
             mismatches.forEach(text -> terminal.note("Not used for restores: " + text));

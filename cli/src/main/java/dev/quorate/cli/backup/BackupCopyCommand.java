@@ -63,7 +63,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
     public Integer call() throws IOException, InterruptedException {
         var target = target();
         try (var scope = openTrusted()) {
-            var copied = new CopyService(scope, app().clock()).copy(target, terminal());
+            var copied = new CopyService(scope, services().clock()).copy(target, terminal());
             if (target.isPresent() && scope.cluster().isPresent()) {
                 services().inventory(scope.cluster().get()).refresh(target.get(), terminal());
             }

@@ -70,7 +70,7 @@ public final class BackupFindCommand extends RepositoryCommand {
             throw usageError("--at-least and --limit must be at least 1");
         }
         var keys = new KeyScope.Prefix(deleted.bytes());
-        var query = range.query(keys, app().clock().instant(), spec.commandLine());
+        var query = range.query(keys, services().clock().instant(), spec.commandLine());
         var terminal = terminal();
         try (var scope =
                 openForReading().choosing(history.choice()).withIdentities(identity.identities())) {

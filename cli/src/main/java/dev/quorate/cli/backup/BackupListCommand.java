@@ -89,7 +89,9 @@ public final class BackupListCommand extends RepositoryCommand {
     private void print(BackupService.Listing listing) {
         var table =
                 BackupView.table(
-                        listing.items(), output.format == Format.WIDE, app().clock().instant());
+                        listing.items(),
+                        output.format == Format.WIDE,
+                        services().clock().instant());
         terminal().data(table, "No backups found.");
     }
 }

@@ -51,7 +51,7 @@ public final class BackupLogCommand extends RepositoryCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var selected = keys == null ? KeyScope.all() : keys.scope();
-        var query = range.query(selected, app().clock().instant(), spec.commandLine());
+        var query = range.query(selected, services().clock().instant(), spec.commandLine());
         var terminal = terminal();
         try (var scope =
                 openForReading().choosing(history.choice()).withIdentities(identity.identities())) {

@@ -35,7 +35,8 @@ public final class BackupNowCommand extends RepositoryCommand {
                                 "No backup was created unless the upload completed. Existing"
                                         + " backups are unchanged.");
                 var scope = openForWriting()) {
-            IncompleteLifecycle.requireRestored(app(), scope.cluster().orElseThrow());
+            IncompleteLifecycle.requireRestored(
+                    scope.cluster().orElseThrow(), environment().variables());
             var service = services().backups(scope);
             var created = service.create(caller(), waiting.lockTimeout(), terminal);
             var backup = created.backup();

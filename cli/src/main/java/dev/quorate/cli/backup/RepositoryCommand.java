@@ -30,7 +30,8 @@ abstract class RepositoryCommand extends BaseCommand {
 
     /// Opens the repository for a service that refuses to work without a trusted key.
     final BackupScope openTrusted() throws IOException {
-        return trust.open(app(), option.name, store.address(spec.commandLine()));
+        return trust.open(
+                services().repositories(), option.name, store.address(spec.commandLine()));
     }
 
     /// Opens the repository of a cluster in the state directory.
@@ -40,8 +41,9 @@ abstract class RepositoryCommand extends BaseCommand {
                     "--trust cannot be used here: a command that changes the store trusts only the"
                             + " cluster's own key");
         }
-        return BackupScope.openForWriting(
-                app(), option.required(), store.addressForWriting(spec.commandLine()));
+        return services()
+                .repositories()
+                .openForWriting(option.required(), store.addressForWriting(spec.commandLine()));
     }
 
     /// Suggests a command for the same store.

@@ -8,6 +8,7 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.WaitOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +61,7 @@ public final class CertsIssueCommand extends BaseCommand {
                     "NAME: '%s' is reserved for Quorate's client certificate; renew it with 'quorate certs renew'"
                             .formatted(name));
         }
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.ISSUE_CERTIFICATES)) {
             var issued =
                     services()
                             .certificates()

@@ -14,6 +14,7 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
+import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,7 +52,7 @@ public final class CertsStatusCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = app().openManaged(option.name)) {
+        try (var cluster = clusters().openFor(option.name, Capability.ISSUE_CERTIFICATES)) {
             var report = services().certificates().status(cluster, deadline);
             terminal.print(report, output.format, this::printText);
             var problems =

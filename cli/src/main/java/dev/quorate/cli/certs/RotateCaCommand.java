@@ -8,6 +8,7 @@ import dev.quorate.cli.command.CommandGroup;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,8 @@ public final class RotateCaCommand extends CommandGroup {
 
         @Override
         public Integer call() throws IOException, InterruptedException {
-            try (var cluster = app().openManaged(option.required())) {
+            try (var cluster =
+                    clusters().openFor(option.required(), Capability.ISSUE_CERTIFICATES)) {
                 awaitReady(cluster);
                 var plan = services().caRotation().plan(cluster, first());
                 if (!plan.brokenClients().isEmpty()) {

@@ -69,7 +69,9 @@ record AdoptionFlow(
                         ? "quorate cluster status " + spec.name()
                         : "quorate daemon %s  # starts scheduled snapshots and continuous archiving"
                                 .formatted(
-                                        service.app().machine().container() ? "run" : "install"));
+                                        service.binaries().machine().container()
+                                                ? "run"
+                                                : "install"));
         return adopted.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 

@@ -157,11 +157,11 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         }
         var escrowKeys = escrow.recipients(spec.commandLine());
         var service = services().adoption();
-        var nodes = new NodeDiscovery(app(), name);
+        var nodes = new NodeDiscovery(clusters(), name);
         var resolved =
                 connection.resolve(
                         connection.discover(nodes, spec.commandLine()),
-                        app().variables(),
+                        environment().variables(),
                         service.passwordFile(name));
         var found = resolved.spec();
         var kind =

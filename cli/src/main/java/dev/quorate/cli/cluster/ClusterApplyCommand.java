@@ -8,8 +8,9 @@ import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.EndpointsHook;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -55,10 +56,10 @@ public final class ClusterApplyCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var service = services().clusters();
+        var service = services().clusterChanges();
         var escrowKeys = escrow.recipients(spec.commandLine());
-        try (var cluster = app().open(option.required())) {
-            if (cluster.isExternal()) {
+        try (var cluster = clusters().open(option.required())) {
+            if (!cluster.can(Capability.PROVISION)) {
                 return new AdoptionFlow(
                                 services().adoption(), terminal(), change, output.format, caller())
                         .apply(cluster, file, escrowKeys, confirm);

@@ -3,13 +3,13 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Text;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.cluster.ClusterCreator;
-import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -83,7 +83,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         var terminal = terminal();
         var creator = services().creator();
         var request = request(creator);
-        var external = request.file().filter(read -> read.external().isPresent());
+        var external = request.file().filter(read -> !read.can(Capability.PROVISION));
         if (external.isPresent()) {
             return new AdoptionFlow(
                             services().adoption(), terminal, change, output.format, caller())
@@ -91,7 +91,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
         }
         var name = request.name();
         var plan = creator.plan(request, change.lockTimeout(), terminal);
-        new ServerCheck(app(), new Servers(plan.spec(), source.file))
+        services()
+                .serverCheck(new Servers(plan.spec(), source.file))
                 .requireForNewCluster(terminal);
         var backup = plan.spec().backup();
         if (backup.recipients().isEmpty()

@@ -6,6 +6,7 @@ import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import org.jspecify.annotations.Nullable;
@@ -45,7 +46,7 @@ public final class ClusterDestroyCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = app().openManaged(option.or(name).required())) {
+        try (var cluster = clusters().openFor(option.or(name).required(), Capability.PROVISION)) {
             if (cluster.record().state() == State.DESTROYED) {
                 var result =
                         new ChangeResult(
@@ -66,7 +67,7 @@ public final class ClusterDestroyCommand extends ChangeCommand {
                             .formatted(cluster.name());
             execute(
                     services()
-                            .clusters()
+                            .clusterChanges()
                             .planDestroy(
                                     cluster,
                                     override.reasonFor(

@@ -5,7 +5,7 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.control.EndpointsHook;
+import dev.quorate.manager.apply.EndpointsHook;
 
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +89,7 @@ public final class ClusterEndpointsCommand extends BaseCommand {
         var variables = environment().variables();
         var named = option.or(name).name;
         try (var cluster =
-                app().open(named != null ? named : variables.get(EndpointsHook.CLUSTER))) {
+                clusters().open(named != null ? named : variables.get(EndpointsHook.CLUSTER))) {
             var found = EndpointService.of(cluster, variables);
             var config =
                     new ClientConfig(

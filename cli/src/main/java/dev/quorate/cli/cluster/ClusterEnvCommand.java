@@ -35,8 +35,8 @@ public final class ClusterEnvCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = services().clusters();
-        try (var cluster = app().open(option.or(name).name)) {
+        var service = services().clusterChanges();
+        try (var cluster = clusters().open(option.or(name).name)) {
             var directory = service.etcdctlDirectory(cluster, terminal);
             service.etcdctlVariables(cluster)
                     .forEach((key, value) ->

@@ -33,7 +33,7 @@ public final class ClusterForgetCommand extends ChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         var service = services().adoption();
-        try (var cluster = app().open(option.or(name).required())) {
+        try (var cluster = clusters().open(option.or(name).required())) {
             var active = service.isProtected(cluster);
             if (change.dryRun) {
                 terminal.print(

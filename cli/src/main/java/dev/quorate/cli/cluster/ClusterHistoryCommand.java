@@ -42,7 +42,7 @@ public final class ClusterHistoryCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = app().open(option.or(name).name)) {
+        try (var cluster = clusters().open(option.or(name).name)) {
             terminal()
                     .print(
                             new Items<>(services().operations().history(cluster)),

@@ -1,7 +1,7 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.app.ResultJson;
-import dev.quorate.app.status.ClusterSummary;
+import dev.quorate.app.status.model.ClusterSummary;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;

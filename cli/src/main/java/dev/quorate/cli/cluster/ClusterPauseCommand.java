@@ -2,6 +2,7 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +41,8 @@ public final class ClusterPauseCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = app().openManaged(option.or(name).required())) {
+        try (var cluster =
+                clusters().openFor(option.or(name).required(), Capability.CHANGE_MEMBERS)) {
             return execute(services().pauses().planPause(cluster, reason, caller()));
         }
     }

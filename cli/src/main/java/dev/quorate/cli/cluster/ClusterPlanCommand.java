@@ -1,6 +1,6 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.option.ChangeOptions;
@@ -8,6 +8,7 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -45,16 +46,16 @@ public final class ClusterPlanCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var service = services().clusters();
-        try (var cluster = app().open(option.or(name).name)) {
-            if (cluster.isExternal()) {
+        var service = services().clusterChanges();
+        try (var cluster = clusters().open(option.or(name).name)) {
+            if (!cluster.can(Capability.PROVISION)) {
                 var dryRun = new ChangeOptions();
                 dryRun.dryRun = true;
                 return new AdoptionFlow(
                                 services().adoption(), terminal, dryRun, output.format, caller())
                         .apply(cluster, file, List.of(), null);
             }
-            AppContext.requireNotDestroyed(cluster);
+            Clusters.requireNotDestroyed(cluster);
             var plan = service.planApply(cluster, file, List.of(), terminal);
             PlanView.printDryRun(terminal, plan, output.format);
             if (plan.preview().end() instanceof Refuse refuse) {

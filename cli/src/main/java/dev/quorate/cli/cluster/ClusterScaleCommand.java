@@ -3,6 +3,7 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Text;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,9 +38,9 @@ public final class ClusterScaleCommand extends ChangeCommand {
                     "N must be 1, 3, 5 or 7, not %d (an even number adds no fault tolerance)"
                             .formatted(voters));
         }
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.PROVISION)) {
             awaitReady(cluster);
-            var plan = services().clusters().planScale(cluster, voters);
+            var plan = services().clusterChanges().planScale(cluster, voters);
             return execute(
                     plan,
                     prompt("Scale to " + Text.count(voters, "member")),

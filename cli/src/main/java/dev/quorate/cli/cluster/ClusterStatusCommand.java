@@ -1,7 +1,7 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.app.status.ClusterStatus;
 import dev.quorate.app.status.StatusService;
+import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.MemberTable;

@@ -2,6 +2,7 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,10 +32,10 @@ public final class LeaderMoveCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
             return execute(
-                    services().clusters().planLeaderMove(cluster, member),
+                    services().clusterChanges().planLeaderMove(cluster, member),
                     Confirmation.NONE,
                     subject(cluster));
         }

@@ -31,7 +31,7 @@ public final class OpsResumeCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var service = services().operations();
-        try (var cluster = app().open(service.findUnfinished(id, terminal()).cluster())) {
+        try (var cluster = clusters().open(service.findUnfinished(id, terminal()).cluster())) {
             awaitReady(cluster);
             return execute(
                     service.planResume(cluster, id, terminal()),

@@ -1,13 +1,14 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Text;
-import dev.quorate.app.status.BackupStatus;
-import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.DaemonDecision;
-import dev.quorate.app.status.Incident;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.DaemonDecision;
+import dev.quorate.app.status.model.Incident;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.manager.spec.ClusterSpec;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -152,7 +153,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     }
 
     private String database() {
-        var quota = status.spec().managed().map(spec -> spec.etcd().quotaBytes());
+        var quota = status.spec().desiredSettings().map(ClusterSpec.EtcdSettings::quotaBytes);
         var revision = status.revision().map(Object::toString).orElse("unknown");
         return status.databaseSize()
                 .map(size ->

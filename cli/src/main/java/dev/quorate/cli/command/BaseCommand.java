@@ -1,11 +1,11 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.EscrowService;
-import dev.quorate.app.status.BackupStatus;
+import dev.quorate.app.status.FactReader;
+import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.inspect.KeyText;
 import dev.quorate.cli.option.StoreOptions;
@@ -32,7 +32,7 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     @Spec protected CommandSpec spec;
 
     private @Nullable Environment environment;
-    private @Nullable AppContext app;
+    private @Nullable Services services;
     private boolean unverified;
 
     /// Sets the environment. The command tree calls this before the command runs.
@@ -45,17 +45,18 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
         return Objects.requireNonNull(environment);
     }
 
-    protected final synchronized AppContext app() {
-        if (app == null) {
-            app = environment().app();
+    protected final synchronized Services services() {
+        if (services == null) {
+            services = environment().services();
             // An empty state directory would not know the clusters.
-            DiskReserve.register(app.stateRoot(), "QUORATE_HOME (move its contents too)");
+            DiskReserve.register(
+                    services.clusters().stateRoot(), "QUORATE_HOME (move its contents too)");
         }
-        return app;
+        return services;
     }
 
-    protected final Services services() {
-        return new Services(app());
+    protected final Clusters clusters() {
+        return services().clusters();
     }
 
     /// Returns whether this run may change a cluster's spec, record or keys. Such commands have
@@ -65,25 +66,26 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
         return dryRun != null && !dryRun.<Boolean>getValue();
     }
 
-    /// Updates the escrows and closes what [#app] has opened. This is called after the command has
-    /// run, even if it failed.
+    /// Updates the escrows and closes what [#services] has opened. This is called after the command
+    /// has run, even if it failed.
     public final synchronized void finish() {
-        if (app == null) {
+        if (services == null) {
             return;
         }
-        var clock = app.clock();
+
         try {
-            app.openedState()
+            services.clusters()
+                    .openedState()
                     .filter(_ -> changesState())
-                    .ifPresent(state -> new EscrowService(state, clock).updateAll(terminal()));
+                    .ifPresent(state -> services().escrows(state).updateAll(terminal()));
         } finally {
-            app.close();
+            services.clusters().close();
         }
     }
 
     @Override
     public final StoreAddress configuredStore(@Nullable String cluster) throws IOException {
-        try (var scope = BackupScope.openForReading(app(), cluster, Optional.empty())) {
+        try (var scope = services().repositories().openForReading(cluster, Optional.empty())) {
             return scope.address();
         }
     }
@@ -91,8 +93,8 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     /// Returns the local records of a cluster, which a status command prints before it opens the
     /// backup store.
     protected final Optional<BackupStatus> localRecords(@Nullable String name) throws IOException {
-        try (var cluster = app().open(name)) {
-            return Optional.of(BackupStatus.of(cluster, app().clock()));
+        try (var cluster = services().clusters().open(name)) {
+            return Optional.of(FactReader.backups(cluster));
         } catch (OperatorException _) {
             // The cluster may exist only in the store. Opening the store reports any other cause.
             return Optional.empty();

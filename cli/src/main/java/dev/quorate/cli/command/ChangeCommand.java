@@ -4,7 +4,6 @@ import dev.quorate.Text;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.PauseService;
-import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
@@ -55,7 +54,7 @@ public abstract class ChangeCommand extends BaseCommand {
     protected final int execute(ChangePlan plan, Confirmation confirmation, String outcome)
             throws IOException, InterruptedException {
         var terminal = terminal();
-        var check = new ServerCheck(app(), new Servers(plan.desired(), specFile()));
+        var check = services().serverCheck(new Servers(plan.desired(), specFile()));
         check.requireFor(plan.preview(), terminal);
         check.requireLogins(plan.current(), terminal);
         if (change.dryRun) {

@@ -96,7 +96,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
     private String repeat(MatchResult phrase) {
         var option = phrase.group(2);
         if (option == null) {
-            return environment.app().machine().container()
+            return environment.services().machine().container()
                     ? Errors.CONTAINER_USER
                     : "sudo quorate " + arguments();
         }
@@ -110,14 +110,14 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
     }
 
     private boolean encrypted(String name) {
-        var app = environment.app();
-        try (var cluster = app.open(name)) {
+        var services = environment.services();
+        try (var cluster = services.clusters().open(name)) {
             return !cluster.spec().backup().recipients().isEmpty();
         } catch (OperatorException | IOException _) {
             // The suggested command asks for an identity if it needs one.
             return false;
         } finally {
-            app.close();
+            services.clusters().close();
         }
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.cli.command;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Ports;
+import dev.quorate.app.wiring.Services;
 
 import java.io.BufferedReader;
 import java.io.Console;
@@ -10,17 +11,23 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 
-/// The environment variables, input and clock of a command. Tests supply their own.
+/// The environment variables, input and ports of a command. Tests supply their own.
 ///
 /// @param terminal whether the command runs on an interactive terminal
 /// @param input the source of answers to prompts
 public record Environment(
-        Map<String, String> variables,
-        boolean terminal,
-        BufferedReader input,
-        InstantSource clock) {
+        Map<String, String> variables, boolean terminal, BufferedReader input, Ports ports) {
     public Environment {
         variables = Map.copyOf(variables);
+    }
+
+    /// Creates an environment with the real ports.
+    public Environment(
+            Map<String, String> variables,
+            boolean terminal,
+            BufferedReader input,
+            InstantSource clock) {
+        this(variables, terminal, input, Ports.system(variables, clock));
     }
 
     public static Environment ofProcess() {
@@ -31,7 +38,11 @@ public record Environment(
                 InstantSource.system());
     }
 
-    public AppContext app() {
-        return new AppContext(variables, clock);
+    public InstantSource clock() {
+        return ports.clock();
+    }
+
+    public Services services() {
+        return new Services(variables, ports);
     }
 }

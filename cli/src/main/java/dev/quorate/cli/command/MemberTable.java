@@ -1,7 +1,7 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.Text;
-import dev.quorate.app.status.MemberStatus;
+import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
 

@@ -1,7 +1,7 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.Text;
-import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.OperationReport.StepReport;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 

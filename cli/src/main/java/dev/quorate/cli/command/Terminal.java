@@ -13,7 +13,7 @@ import dev.quorate.cli.output.Progress;
 import dev.quorate.cli.output.RowStream;
 import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.cli.output.Table;
-import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
 import org.jspecify.annotations.Nullable;

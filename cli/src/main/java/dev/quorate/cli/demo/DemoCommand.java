@@ -17,6 +17,7 @@ import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -101,17 +102,21 @@ public final class DemoCommand extends BaseCommand {
         }
         var etcd = chooseVersion();
         try (var shell =
-                new DemoShell(commandLines, app().variables(), terminal(), keep, userStore)) {
-            app().binaries(etcd, terminal());
+                new DemoShell(
+                        commandLines, environment().variables(), terminal(), keep, userStore)) {
+            services().ports().installer().binaries(etcd, terminal());
             shell.heading("1. Create a cluster");
             shell.run(
                     "cluster create demo --local 3"
                             + (etcd.equals(EtcdVersion.DEFAULT) ? "" : " --etcd-version " + etcd));
             shell.result("3 members are running etcd %s with TLS".formatted(etcd));
             Map<String, Long> acknowledged;
-            try (var cluster = shell.app().open("demo")) {
+            try (var cluster = shell.services().clusters().open("demo")) {
                 if (address.isPresent()) {
-                    shell.app().clusters().change(cluster, cluster.spec().withStore(address.get()));
+                    shell.services()
+                            .clusters()
+                            .registry()
+                            .change(cluster, cluster.spec().withStore(address.get()));
                 }
                 if (ui) {
                     showDashboard(shell, cluster);
@@ -131,7 +136,10 @@ public final class DemoCommand extends BaseCommand {
         if (version != null) {
             return EtcdVersionOption.parse(version, spec.commandLine());
         }
-        return app().releases().findAny().map(EtcdBinaries::version).orElse(EtcdVersion.DEFAULT);
+        return EtcdReleases.on(services().machine())
+                .findAny()
+                .map(EtcdBinaries::version)
+                .orElse(EtcdVersion.DEFAULT);
     }
 
     /// Runs the part of the demo that has a daemon and a client, and returns the acknowledged
@@ -202,7 +210,8 @@ public final class DemoCommand extends BaseCommand {
                                 + " dashboard shows, first run:");
                 shell.print(
                         "  export QUORATE_HOME="
-                                + ShellText.quoted(shell.app().stateRoot().toString()));
+                                + ShellText.quoted(
+                                        shell.services().clusters().stateRoot().toString()));
                 shell.print("Press Ctrl-C to end the demo.");
                 shell.awaitInterrupt();
             }
@@ -263,7 +272,7 @@ public final class DemoCommand extends BaseCommand {
         shell.run("restore run -c demo --latest --as demo-restored --local 3 --yes");
         shell.result("Restored from the snapshot and the archive, and verified");
         shell.show("member list -c demo-restored");
-        try (var cluster = shell.app().open("demo-restored");
+        try (var cluster = shell.services().clusters().open("demo-restored");
                 var client = client(cluster, TIMEOUT)) {
             requireKeys(client, acknowledged.keySet());
         }

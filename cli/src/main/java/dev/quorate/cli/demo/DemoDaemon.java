@@ -2,7 +2,6 @@ package dev.quorate.cli.demo;
 
 import dev.quorate.MonotonicClock;
 import dev.quorate.app.BuildVersion;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.daemon.Daemon;
@@ -30,24 +29,25 @@ final class DemoDaemon implements AutoCloseable {
         // The demo prints its own summary instead of the daemon's log.
         System.setProperty("org.slf4j.simpleLogger.log.dev.quorate", "error");
         System.setProperty("org.slf4j.simpleLogger.log.org.quartz", "error");
-        var app = shell.app();
+        var services = shell.services();
 
-        ClusterReconciler.Binaries binaries = version -> app.binaries(version, terminal);
-        var metrics = new Metrics(BuildVersion.read(), app.clock());
+        ClusterReconciler.Binaries binaries =
+                version -> services.ports().installer().binaries(version, terminal);
+        var metrics = new Metrics(BuildVersion.read(), services.clock());
         var daemon =
                 new Daemon(
-                        app.managerState(),
+                        services.clusters().managerState(),
                         binaries,
-                        new Services(app).jobs(binaries, AgeIdentities.NONE),
+                        services.jobs(binaries, AgeIdentities.NONE),
                         metrics,
                         HttpListener.of(
-                                app,
+                                services,
                                 metrics,
                                 AgeIdentities.NONE,
                                 listen,
                                 Optional.empty(),
                                 MonotonicClock.SYSTEM),
-                        app.clock());
+                        services.ports());
         shell.command("quorate daemon run &");
         Thread.ofPlatform().name("demo-daemon").daemon().start(() -> run(daemon, terminal));
         return new DemoDaemon(daemon);

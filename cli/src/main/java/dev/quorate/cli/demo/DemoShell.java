@@ -5,7 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
@@ -91,8 +91,8 @@ final class DemoShell implements AutoCloseable {
         }
     }
 
-    AppContext app() {
-        return environment.app();
+    Services services() {
+        return environment.services();
     }
 
     Terminal terminal() {
@@ -209,7 +209,7 @@ final class DemoShell implements AutoCloseable {
     }
 
     private void cleanUp() throws IOException {
-        var state = app().managerState();
+        var state = services().clusters().managerState();
         for (var name : state.clusters()) {
             var output = execute("cluster destroy %1$s --confirm %1$s".formatted(name));
             if (output.exit() != ExitCode.DONE) {

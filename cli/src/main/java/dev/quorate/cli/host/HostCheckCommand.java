@@ -35,8 +35,8 @@ public final class HostCheckCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var servers = Servers.read(app(), source.file, source.cluster);
-        var report = new ServerCheck(app(), servers).run();
+        var servers = Servers.read(clusters(), source.file, source.cluster);
+        var report = services().serverCheck(servers).run();
         terminal().print(report, output.format, this::printText);
         return switch (report.verdict()) {
             case OK -> ExitCode.DONE;

@@ -54,8 +54,8 @@ public final class HostTrustCommand extends ChangeCommand {
 
     private HostTrust trust() throws IOException {
         if (ssh.isEmpty()) {
-            var servers = Servers.read(app(), source.file, source.cluster);
-            return new HostTrust(app(), servers.hosts(), servers.option());
+            var servers = Servers.read(clusters(), source.file, source.cluster);
+            return new HostTrust(clusters(), servers.hosts(), servers.option());
         }
         if (source.file != null || source.cluster != null) {
             throw usageError("--ssh cannot be used with -c or -f");
@@ -67,7 +67,7 @@ public final class HostTrustCommand extends ChangeCommand {
                                 ExternalSpec.host(
                                         target.host(), target.host(), Optional.of(target)))
                         .toList();
-        return new HostTrust(app(), hosts, SshTarget.option(targets));
+        return new HostTrust(clusters(), hosts, SshTarget.option(targets));
     }
 
     @Override

@@ -62,12 +62,15 @@ public final class KubeDeletedCommand extends BaseCommand {
                 TargetOptions.time(
                         "--since",
                         since.matches("(\\d+[a-z]+)+") ? "now-" + since : since,
-                        app().clock().instant(),
+                        services().clock().instant(),
                         spec.commandLine());
         var query = HistoryQuery.of(KeyScope.all()).times(start, Instant.MAX);
         var terminal = terminal();
         try (var scope =
-                trust.open(app(), option.name, store.address(spec.commandLine()))
+                trust.open(
+                                services().repositories(),
+                                option.name,
+                                store.address(spec.commandLine()))
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             markIfUnverified(scope);

@@ -139,7 +139,7 @@ public final class KubeDiffCommand extends ObjectCommand {
         }
         if (start.time != null) {
             return TargetOptions.timed(
-                    "--from-time", start.time, app().clock().instant(), spec.commandLine());
+                    "--from-time", start.time, services().clock().instant(), spec.commandLine());
         }
         return start.file != null
                 ? new RestoreTarget.File(start.file)
@@ -152,6 +152,6 @@ public final class KubeDiffCommand extends ObjectCommand {
         }
         return end.file != null
                 ? new RestoreTarget.File(end.file)
-                : end.target(Optional.empty(), app().clock().instant(), spec.commandLine());
+                : end.target(Optional.empty(), services().clock().instant(), spec.commandLine());
     }
 }

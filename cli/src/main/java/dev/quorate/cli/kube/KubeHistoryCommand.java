@@ -50,7 +50,7 @@ public final class KubeHistoryCommand extends ObjectCommand {
             refuseBackupOptions();
         }
         var service = service(requireName(object), fields.presenter());
-        var query = range.query(KeyScope.all(), app().clock().instant(), spec.commandLine());
+        var query = range.query(KeyScope.all(), services().clock().instant(), spec.commandLine());
         var report =
                 withScope(
                         file,

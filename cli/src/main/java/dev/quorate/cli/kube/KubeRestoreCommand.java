@@ -106,11 +106,14 @@ public final class KubeRestoreCommand extends BaseCommand {
                         .map(given ->
                                 given.target(
                                         Optional.empty(),
-                                        app().clock().instant(),
+                                        services().clock().instant(),
                                         spec.commandLine()));
         var terminal = terminal();
         try (var scope =
-                trust.open(app(), option.required(), store.address(spec.commandLine()))
+                trust.open(
+                                services().repositories(),
+                                option.required(),
+                                store.address(spec.commandLine()))
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             var service = services().kubeRestores(scope, storage.decoder(scope));
@@ -118,7 +121,7 @@ public final class KubeRestoreCommand extends BaseCommand {
                     Kubeconfig.find(
                             Optional.ofNullable(kubeconfig),
                             Optional.ofNullable(context),
-                            app().variables(),
+                            environment().variables(),
                             "rbac.restoreObjects");
             try (var plan = service.plan(selection, wanted, config, terminal)) {
                 plan.point().explanation().forEach(terminal::note);
@@ -178,7 +181,7 @@ public final class KubeRestoreCommand extends BaseCommand {
     private List<String> options() {
         return Stream.of(
                         Optional.ofNullable(kubeconfig)
-                                .or(() -> Kubeconfig.locate(app().variables()))
+                                .or(() -> Kubeconfig.locate(environment().variables()))
                                 .map(file -> List.of("--kubeconfig", file.toString()))
                                 .orElse(List.of()),
                         context == null ? List.<String>of() : List.of("--context", context),

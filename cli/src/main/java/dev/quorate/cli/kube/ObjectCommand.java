@@ -135,7 +135,7 @@ abstract class ObjectCommand extends BaseCommand {
             refuseBackupOptions();
             return new RestoreTarget.File(options.file);
         }
-        return options.target(Optional.empty(), app().clock().instant(), spec.commandLine());
+        return options.target(Optional.empty(), services().clock().instant(), spec.commandLine());
     }
 
     final void refuseBackupOptions() {
@@ -157,7 +157,10 @@ abstract class ObjectCommand extends BaseCommand {
         }
         var identities = identity.identities();
         try (var scope =
-                trust.open(app(), cluster.name, store.address(spec.commandLine()))
+                trust.open(
+                                services().repositories(),
+                                cluster.name,
+                                store.address(spec.commandLine()))
                         .choosing(history.choice())
                         .withIdentities(identities)) {
             saved = storage.decoder(scope);

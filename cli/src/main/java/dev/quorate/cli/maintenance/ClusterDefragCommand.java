@@ -50,7 +50,7 @@ public final class ClusterDefragCommand extends ChangeCommand {
         if (!threshold.matches("([0-9]{1,2}|100)%?")) {
             throw usageError("--threshold must be a whole percentage from 0 to 100");
         }
-        try (var cluster = app().open(option.required())) {
+        try (var cluster = clusters().open(option.required())) {
             awaitReady(cluster);
             var plan =
                     services()

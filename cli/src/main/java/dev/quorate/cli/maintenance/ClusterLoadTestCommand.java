@@ -2,13 +2,14 @@ package dev.quorate.cli.maintenance;
 
 import dev.quorate.Failure;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.maintenance.LoadTestResult;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.ByteSize;
 
 import org.jspecify.annotations.Nullable;
@@ -82,11 +83,13 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
         var terminal = terminal();
         var service = services().loadTests();
         try (var cluster =
-                failover ? app().openManaged(option.required()) : app().open(option.required())) {
+                failover
+                        ? clusters().openFor(option.required(), Capability.PROVISION)
+                        : clusters().open(option.required())) {
             if (failover) {
                 awaitReady(cluster);
             }
-            AppContext.requireNotDestroyed(cluster);
+            Clusters.requireNotDestroyed(cluster);
             var plan = service.plan(cluster, rate, duration, failover, quotaBytes);
             terminal.note(
                     "Plan: send %s requests per second for %s to keys under %s"
@@ -107,7 +110,7 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
                         _ -> terminal.data("Would run the load test. Nothing was changed."));
                 return ExitCode.DONE;
             }
-            if (cluster.isExternal() || confirm != null) {
+            if (!cluster.can(Capability.PROVISION) || confirm != null) {
                 terminal.confirmByName(
                         change,
                         confirm,

@@ -2,6 +2,7 @@ package dev.quorate.cli.member;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,7 @@ public final class MemberAddCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
             var plan = services().members().planAdd(cluster, host, terminal());
             execute(plan, prompt("Add a member"), "Member added");

@@ -3,6 +3,7 @@ package dev.quorate.cli.member;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,7 +39,7 @@ public final class MemberLogsCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().openManaged(option.name)) {
+        try (var cluster = clusters().openFor(option.name, Capability.CHANGE_MEMBERS)) {
             services().members().logs(cluster, member, lines).forEach(terminal()::data);
         }
         return ExitCode.DONE;

@@ -3,6 +3,7 @@ package dev.quorate.cli.member;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,7 @@ public final class MemberMaintenanceCommand extends ChangeCommand {
                 && (duration.isZero() || duration.compareTo(Duration.ofDays(30)) > 0)) {
             throw usageError("--for must be more than 0s and at most 30d");
         }
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             return execute(
                     services().pauses().planMaintenance(cluster, member, duration, caller()));
         }

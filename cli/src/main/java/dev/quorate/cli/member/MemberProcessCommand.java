@@ -4,6 +4,7 @@ import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OverrideOptions;
+import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -39,7 +40,7 @@ abstract class MemberProcessCommand extends ChangeCommand {
             Optional<String> overrideReason,
             Confirmation confirmation)
             throws IOException, InterruptedException {
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
             var plan = services().members().plan(cluster, action, members, overrideReason);
             return execute(plan, confirmation, subject(cluster));

@@ -2,6 +2,7 @@ package dev.quorate.cli.member;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,7 @@ public final class MemberReplaceCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
             var plan = services().members().planReplace(cluster, member, host);
             return execute(

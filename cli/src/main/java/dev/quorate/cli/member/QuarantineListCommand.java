@@ -8,6 +8,7 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
+import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,7 +33,7 @@ public final class QuarantineListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var warnings = new ArrayList<String>();
-        try (var cluster = app().openManaged(option.name)) {
+        try (var cluster = clusters().openFor(option.name, Capability.CHANGE_MEMBERS)) {
             terminal()
                     .print(
                             new Items<>(services().quarantine().list(cluster, warnings)),

@@ -4,6 +4,7 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,7 @@ public final class QuarantinePurgeCommand extends BaseCommand {
     public Integer call() throws IOException {
         var terminal = terminal();
         var service = services().quarantine();
-        try (var cluster = app().openManaged(option.required())) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             var plan = service.planPurge(cluster, host, name);
             if (change.dryRun) {
                 service.requireExists(plan);

@@ -1,7 +1,7 @@
 package dev.quorate.cli.option;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -36,9 +36,10 @@ public final class TrustOption {
     /// Opens a repository for reading, with the given keys as the trusted ones.
     ///
     /// @param name null for the only cluster in the state directory
-    public BackupScope open(AppContext app, @Nullable String name, Optional<StoreAddress> store)
+    public BackupScope open(
+            Repositories repositories, @Nullable String name, Optional<StoreAddress> store)
             throws IOException {
-        return BackupScope.openForReading(app, name, store).trusting(fingerprints);
+        return repositories.openForReading(name, store).trusting(fingerprints);
     }
 
     /// Returns the arguments for suggested commands. They never name a key from the store.

@@ -1,7 +1,7 @@
 package dev.quorate.cli.output;
 
 import dev.quorate.Failure;
-import dev.quorate.app.status.Health;
+import dev.quorate.app.status.model.Health;
 
 /// Exit codes that report a result. The exit codes of failures are in [Failure].
 public final class ExitCode {

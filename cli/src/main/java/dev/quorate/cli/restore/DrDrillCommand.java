@@ -87,11 +87,12 @@ public final class DrDrillCommand extends BaseCommand {
                 target == null
                         ? new RestoreTarget.Latest()
                         : target.target(
-                                Optional.empty(), app().clock().instant(), spec.commandLine());
+                                Optional.empty(), services().clock().instant(), spec.commandLine());
         var terminal = terminal();
         try (var scope =
-                BackupScope.openForWriting(
-                                app(), option.required(), store.address(spec.commandLine()))
+                services()
+                        .repositories()
+                        .openForWriting(option.required(), store.address(spec.commandLine()))
                         .withIdentities(identity.identities())
                         .choosing(history.choice())
                         .trusting(trust.fingerprints())) {

@@ -4,6 +4,7 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ExternalSpec;
 
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,8 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
 
             var starter = services().quorumStarter(cluster, planner, terminal);
             // Members that have started empty would overwrite the log of the named one.
-            var restart = planner.mayRestart() && (from == null || !cluster.isExternal());
+            var restart =
+                    planner.mayRestart() && (from == null || cluster.can(Capability.GUARD_HISTORY));
             if (restart && flow.change.dryRun) {
                 var intact = starter.intactMembers();
                 if (!intact.isEmpty()) {
@@ -95,11 +97,12 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
 
     /// Refuses a StatefulSet, whose pods Kubernetes restarts and whose runbook has the recovery.
     private Cluster open() throws IOException {
-        try (var cluster = app().open(flow.option.required())) {
+        try (var cluster = clusters().open(flow.option.required())) {
+            // If only the hosts are missing, the planner explains how to add them.
             if (cluster.spec().external().filter(ExternalSpec::restorableOnHosts).isEmpty()) {
-                cluster.requireManaged();
+                cluster.require(Capability.RECOVER_QUORUM);
             }
         }
-        return app().open(flow.option.required());
+        return clusters().open(flow.option.required());
     }
 }

@@ -1,7 +1,6 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.rescue.RescueService.Rescued;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DiskReserveOption;
@@ -97,7 +96,7 @@ public final class DrRescueCommand extends BaseCommand {
             terminal.data("  kubeadm: systemctl stop kubelet");
             terminal.data("");
         }
-        try (var service = RescueService.open(app(), directories, terminal)) {
+        try (var service = services().rescue(directories, terminal)) {
             var diagnosis = service.diagnosis();
             if (!output.format.document()) {
                 print(diagnosis.damage());

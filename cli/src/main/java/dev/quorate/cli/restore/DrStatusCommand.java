@@ -50,7 +50,11 @@ public final class DrStatusCommand extends BaseCommand {
                                                     .map(DrStatusCommand::describe)
                                                     .orElse("no drill")));
         }
-        try (var scope = trust.open(app(), option.name, store.address(spec.commandLine()))) {
+        try (var scope =
+                trust.open(
+                        services().repositories(),
+                        option.name,
+                        store.address(spec.commandLine()))) {
             markIfUnverified(scope);
             var history = services().drills(scope).history(last);
             if (output.format.document()) {

@@ -32,7 +32,6 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -75,7 +74,7 @@ final class InPlaceFlow {
                                 identity.identities(),
                                 trust.fingerprints(),
                                 history.choice(),
-                                files.choice(Instant.now(), commandLine),
+                                files.choice(services.clock().instant(), commandLine),
                                 skip,
                                 Optional.ofNullable(specFile),
                                 terminal.arguments(),

@@ -94,11 +94,15 @@ public final class RestoreKeysCommand extends BaseCommand {
         if (file != null && into != null) {
             throw usageError("--to-file and --into cannot be used together");
         }
-        var wanted = target.target(Optional.empty(), app().clock().instant(), spec.commandLine());
+        var wanted =
+                target.target(Optional.empty(), services().clock().instant(), spec.commandLine());
         var reason = override.reasonFor("kubernetes-keys", spec.commandLine());
         var view = new KeyRestoreView(terminal(), output.format);
         try (var scope =
-                trust.open(app(), option.name, store.address(spec.commandLine()))
+                trust.open(
+                                services().repositories(),
+                                option.name,
+                                store.address(spec.commandLine()))
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             var service = services().keyRestores(scope);

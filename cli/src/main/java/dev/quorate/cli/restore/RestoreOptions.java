@@ -223,7 +223,7 @@ final class RestoreOptions {
         }
         var identities = identity.identities();
         var scope =
-                trust.open(services.app(), cluster.name, store)
+                trust.open(services.repositories(), cluster.name, store)
                         .choosing(history.choice())
                         .withIdentities(identities);
         return new Source(services.restores(scope), scope::close);

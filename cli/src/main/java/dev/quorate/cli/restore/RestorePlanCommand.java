@@ -14,6 +14,7 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,7 +56,7 @@ public final class RestorePlanCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var request = restore.request(app().clock().instant(), false, spec.commandLine());
+        var request = restore.request(services().clock().instant(), false, spec.commandLine());
         var terminal = terminal();
         try (var source =
                 restore.open(
@@ -100,7 +101,8 @@ public final class RestorePlanCommand extends BaseCommand {
         }
         var destination = "";
         if (preview.inputs().request().destination() instanceof RestoreRequest.Undecided) {
-            var managed = preview.inputs().source().filter(source -> source.external().isEmpty());
+            var managed =
+                    preview.inputs().source().filter(source -> source.can(Capability.PROVISION));
             if (managed.isEmpty()) {
                 destination = " --to-file %s-restored.db".formatted(name);
             } else if (managed.get().onServers()) {

@@ -3,7 +3,6 @@ package dev.quorate.cli.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.ManualRestore;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
@@ -86,15 +85,15 @@ public final class RestoreRunCommand extends BaseCommand {
     }
 
     private int restoreInPlace() throws IOException, InterruptedException {
-        var target = restore.target(app().clock().instant(), spec.commandLine());
+        var target = restore.target(services().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var cluster = app().open(flow.option.required())) {
+        try (var cluster = clusters().open(flow.option.required())) {
             var options = RestoreOptions.repeated(spec.commandLine(), cluster.name(), target);
             var command =
                     "quorate restore run"
                             + ShellText.arguments(
                                     options.values().stream().flatMap(List::stream).toList());
-            var manual = ManualRestore.of(cluster, command, app().clock().instant());
+            var manual = ManualRestore.of(cluster, command, services().clock().instant());
             if (manual.isPresent()) {
                 throw printed(manual.get());
             }
@@ -111,7 +110,7 @@ public final class RestoreRunCommand extends BaseCommand {
                 throw refused.code() == ErrorCode.UNIT_UNSUPPORTED && refused.changedNothing()
                         ? printed(
                                 ManualRestore.after(
-                                        refused, cluster, command, app().clock().instant()))
+                                        refused, cluster, command, services().clock().instant()))
                         : refused;
             }
         }
@@ -127,7 +126,7 @@ public final class RestoreRunCommand extends BaseCommand {
 
     private int restoreElsewhere(StoreOptions store, ChangeOptions change, OutputOptions output)
             throws IOException, InterruptedException {
-        var request = restore.request(app().clock().instant(), true, spec.commandLine());
+        var request = restore.request(services().clock().instant(), true, spec.commandLine());
         var terminal = terminal();
         try (var source =
                 restore.open(
@@ -172,7 +171,7 @@ public final class RestoreRunCommand extends BaseCommand {
     /// Until a cluster that continues a repository has a backup, `--latest` means the end of its
     /// predecessor.
     private void backUp(String name, Terminal terminal) throws IOException, InterruptedException {
-        try (var scope = BackupScope.openForWriting(app(), name, Optional.empty())) {
+        try (var scope = services().repositories().openForWriting(name, Optional.empty())) {
             var _ = services().backups(scope).create(caller(), Duration.ofMinutes(1), terminal);
         } catch (OperatorException failed) {
             terminal.warning("the restored cluster has no backup yet: " + failed.problem());

@@ -28,7 +28,7 @@ public final class RestoreUndoCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = app().open(flow.option.required());
+        try (var cluster = clusters().open(flow.option.required());
                 var planner =
                         flow.planner(
                                 services(),

@@ -66,7 +66,7 @@ public final class ScheduleListCommand extends BaseCommand {
     }
 
     private void print(List<ScheduleInfo> schedules) {
-        var now = app().clock().instant();
+        var now = services().clock().instant();
         var table = new Table("SCHEDULE", "CRON", "TIME ZONE", "STATE", "LAST SUCCESS", "NEXT RUN");
         var history =
                 new Table("SCHEDULE", "DUE", "STARTED", "TRIGGER", "RESULT", "DETAILS")

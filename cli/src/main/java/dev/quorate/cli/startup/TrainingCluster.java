@@ -73,12 +73,13 @@ public final class TrainingCluster implements AutoCloseable {
 
     private static TrainingCluster serve(Environment environment, int count, boolean withProcesses)
             throws IOException {
-        var stateRoot = environment.app().stateRoot();
+        var stateRoot = environment.services().clusters().stateRoot();
         var spec =
-                new LocalClusterSpec(environment.app().ports(), Set.of())
+                new LocalClusterSpec(environment.services().freePorts(), Set.of())
                         .create(NAME, count, EtcdVersion.DEFAULT, stateRoot.resolve("data"));
         var fake = new TrainingCluster();
-        try (var cluster = environment.app().clusters().prepare(spec, "", Optional.empty())) {
+        try (var cluster =
+                environment.services().clusters().registry().prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
             var hosts = spec.hosts();
             for (var index = 0; index < hosts.size(); index++) {

@@ -27,7 +27,7 @@ class BackupNowCommandTest {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
         var store = "--store s3://backups/dev --s3-region eu-1 --s3-endpoint " + endpoint;
-        try (var cluster = shell.environment().app().clusters().open("dev");
+        try (var cluster = shell.environment().services().clusters().registry().open("dev");
                 // Holding the lock prevents the upload.
                 var _ = cluster.lock(Role.BACKUP, "backup now", "alice")) {
             var run = shell.run(("backup now -c dev " + store).split(" "));

@@ -3,11 +3,11 @@ package dev.quorate.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.LogPosition;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
@@ -31,9 +31,9 @@ class BackupVerifyCommandTest {
         shell = new Shell(directory.resolve("home"));
         shell.register("dev");
         var start = LogPosition.start(new LineageId("00000000000000c1-aa"), 1);
-        var app = shell.environment().app();
-        try (var cluster = app.clusters().open("dev");
-                var opened = ClusterStore.open(app.managerState(), cluster);
+        var services = shell.environment().services();
+        try (var cluster = services.clusters().registry().open("dev");
+                var opened = ClusterStore.open(Stores::open, cluster);
                 var tail = ActiveSegment.open(directory.resolve("tail"), start)) {
             tail.begin(2);
             tail.event(false, new byte[] {1});
@@ -71,11 +71,10 @@ class BackupVerifyCommandTest {
 
     @Test
     void failedVerificationUpdatesWhatStatusShows() throws Exception {
-        var app = shell.environment().app();
-        try (var cluster = app.clusters().open("dev");
+        var services = shell.environment().services();
+        try (var cluster = services.clusters().registry().open("dev");
                 var files = Files.walk(directory.resolve("home/store/dev/log"))) {
-            assertThat(new InventoryService(app.managerState(), cluster, app.clock()).scan().loss())
-                    .isEmpty();
+            assertThat(services.inventory(cluster).scan().loss()).isEmpty();
             var segment = files.filter(Files::isRegularFile).findFirst().orElseThrow();
             Files.delete(segment);
             Files.writeString(segment, "overwritten");

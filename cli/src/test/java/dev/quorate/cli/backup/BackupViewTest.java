@@ -12,6 +12,7 @@ import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.cli.Shell;
 import dev.quorate.cli.output.Documents;
 import dev.quorate.manager.spec.value.MemberId;
@@ -52,9 +53,9 @@ class BackupViewTest {
                                         VerificationLevel.STRUCTURE, Optional.empty(), SUMMER)),
                         false,
                         true);
-        var app = new Shell(directory.resolve("home")).environment().app();
-        try (var cluster = app.clusters().open("dev");
-                var scope = BackupScope.openConfigured(app.managerState(), cluster)) {
+        var services = new Shell(directory.resolve("home")).environment().services();
+        try (var cluster = services.clusters().registry().open("dev");
+                var scope = BackupScope.openConfigured(Stores::open, cluster)) {
             var info = BackupInfo.of(backup, scope);
 
             assertThat(BackupView.lines(info))

@@ -12,7 +12,6 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.certs.CertificateService.RenewalRequest;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.cli.Main;
@@ -112,7 +111,7 @@ class CertsRenewCommandTest {
 
     @Test
     void nextRenewalClosesKilledRenewal() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             cluster.state()
                     .journal()
                     .beginUnplanned("renew", "ann", "certs renew -c dev", 1, Instant.now());
@@ -129,7 +128,7 @@ class CertsRenewCommandTest {
     /// The interrupted operation may need valid certificates to resume.
     @Test
     void renewalLeavesAnInterruptedOperationOpen() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var journal = cluster.state().journal();
             var intent = new Intent.Destroy();
             var id = journal.nextId(intent, Instant.now());
@@ -144,7 +143,7 @@ class CertsRenewCommandTest {
 
     @Test
     void replacesAMissingClientCertificate() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev");
+        try (var cluster = shell.environment().services().clusters().registry().open("dev");
                 var _ = member.client(files.server()::read)) {
             var own = cluster.pki().client(ClusterPki.OWN_CLIENT);
             Files.delete(own.certificateFile());
@@ -176,9 +175,9 @@ class CertsRenewCommandTest {
 
     @Test
     void hostThatFailsAfterPlanningLeavesTheRenewalUnverified() throws Exception {
-        var services = new Services(shell.environment().app());
+        var services = shell.environment().services();
         var before = serial(files.server().read());
-        try (var cluster = services.app().open("dev");
+        try (var cluster = services.clusters().open("dev");
                 var _ = member.client(files.server()::read)) {
             var request =
                     new RenewalRequest(
@@ -204,8 +203,8 @@ class CertsRenewCommandTest {
 
     @Test
     void timeoutBeforeTheFirstStepClaimsNoStepAndNoResume() throws Exception {
-        var services = new Services(shell.environment().app());
-        try (var cluster = services.app().open("dev")) {
+        var services = shell.environment().services();
+        try (var cluster = services.clusters().open("dev")) {
             var request = new RenewalRequest(null, true, Duration.ZERO, Duration.ZERO);
             var planned = services.certificates().plan(cluster, request, ProgressListener.NONE);
 
@@ -309,7 +308,7 @@ class CertsRenewCommandTest {
     /// Issues certificates with less than a third of their lifetime left. The CAs are backdated by
     /// only one hour.
     private void issueDueCertificates() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var then = Instant.now().minus(Duration.ofMinutes(50));
             var validity = Duration.ofMinutes(69);
             cluster.pki()
@@ -320,14 +319,14 @@ class CertsRenewCommandTest {
     }
 
     private void renewAutomatically() throws IOException, InterruptedException {
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             new AutomaticRenewal(InstantSource.system()).renew(cluster);
         }
     }
 
     @Test
     void failsWhenAnotherOperationHoldsTheLock() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev");
+        try (var cluster = shell.environment().services().clusters().registry().open("dev");
                 var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
             var renewal = shell.run("certs", "renew", "-c", "dev", "--all", "--yes");
 
@@ -339,7 +338,7 @@ class CertsRenewCommandTest {
     /// A renewal that cron runs usually has nothing to do, and should not fail.
     @Test
     void ignoresLockWhenNothingIsDue() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev");
+        try (var cluster = shell.environment().services().clusters().registry().open("dev");
                 var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
             var renewal = shell.run("certs", "renew", "-c", "dev", "--yes");
 
@@ -395,7 +394,7 @@ class CertsRenewCommandTest {
     }
 
     private void removeMember() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             cluster.hosts().quarantine(member.host(), "removed");
             cluster.pki().deleteMember(MEMBER);
         }
@@ -410,7 +409,7 @@ class CertsRenewCommandTest {
         var ended = new CompletableFuture<Shell.Result>();
         var arguments = (line + " -c dev --wait").split(" ");
         var command = new Thread(() -> ended.complete(shell.run(arguments)));
-        try (var cluster = shell.environment().app().clusters().open("dev");
+        try (var cluster = shell.environment().services().clusters().registry().open("dev");
                 var _ = cluster.lock(Role.OPERATION, "member replace dev-1", "bob")) {
             command.start();
             while (command.isAlive() && command.getState() != Thread.State.TIMED_WAITING) {

@@ -3,8 +3,9 @@ package dev.quorate.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.ResultJson;
-import dev.quorate.app.status.BackupStatus;
-import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.FactReader;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -40,7 +41,7 @@ class BackupStatusTest {
     void suspectSnapshotsDoNotCountTowardTheRpo(boolean suspect) throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var spec = cluster.state().specFile();
             Files.writeString(spec, Files.readString(spec) + "  objectives: {rpo: 2h}\n");
             var good = cluster.record().createdAt().plus(Duration.ofHours(1));
@@ -61,8 +62,11 @@ class BackupStatusTest {
                             .formatted(newest, suspect, good));
 
             var recovery =
-                    BackupStatus.of(
-                            cluster, InstantSource.fixed(newest.plus(Duration.ofMinutes(5))));
+                    FactReader.backups(
+                            cluster.state(),
+                            cluster.spec(),
+                            false,
+                            InstantSource.fixed(newest.plus(Duration.ofMinutes(5))));
 
             assertThat(recovery.objectiveMissed()).isEqualTo(suspect);
             assertThat(recovery.restorable()).contains("revision " + (suspect ? 30 : 41));
@@ -97,6 +101,7 @@ class BackupStatusTest {
                         Optional.of(new RepositorySummary.Newest("id", 7, taken, "hashkv", taken)),
                         Optional.empty(),
                         Optional.empty(),
+                        false,
                         List.of(),
                         Optional.empty(),
                         Optional.empty(),
@@ -110,7 +115,7 @@ class BackupStatusTest {
     void archiverThatWaitsForTheStoreIsFailing() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var now = cluster.record().createdAt();
             var heartbeat =
                     new ArchiverHeartbeat(
@@ -137,6 +142,7 @@ class BackupStatusTest {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.of(heartbeat),
+                            false,
                             List.of(),
                             Optional.empty(),
                             Optional.empty(),
@@ -154,15 +160,24 @@ class BackupStatusTest {
     void archiveMarkThatIsNewerThanTheCommandCounts() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var start = cluster.record().createdAt().plus(Duration.ofHours(1));
             var mark = start.plusSeconds(1);
             ArchiverHeartbeat.write(
                     cluster.state(), archiver(Optional.empty(), Optional.of(mark)), "", mark);
             var times = List.of(start, start.plusSeconds(60)).iterator();
-            assertThat(BackupStatus.of(cluster, times::next).rpo()).isZero();
+            assertThat(
+                            FactReader.backups(cluster.state(), cluster.spec(), false, times::next)
+                                    .rpo())
+                    .isZero();
             // A mark that is still in the future comes from a clock that ran ahead.
-            assertThat(BackupStatus.of(cluster, InstantSource.fixed(start)).rpo())
+            assertThat(
+                            FactReader.backups(
+                                            cluster.state(),
+                                            cluster.spec(),
+                                            false,
+                                            InstantSource.fixed(start))
+                                    .rpo())
                     .isEqualTo(Duration.ofHours(1));
         }
     }
@@ -171,7 +186,7 @@ class BackupStatusTest {
     void timeFromAClockThatWasAheadDoesNotHideAStoppedArchive() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var start = cluster.record().createdAt();
             var stoppedAt = start.plus(Duration.ofMinutes(10));
             var now = start.plus(Duration.ofMinutes(30));
@@ -201,6 +216,7 @@ class BackupStatusTest {
                             newest,
                             Optional.of(summary),
                             ArchiverHeartbeat.read(cluster.state()),
+                            false,
                             List.of(),
                             Optional.empty(),
                             Optional.empty(),
@@ -214,7 +230,7 @@ class BackupStatusTest {
     void revisionsRemovedByRetentionAreNotGaps() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var now = cluster.record().createdAt();
             var gaps =
                     List.of(
@@ -241,6 +257,7 @@ class BackupStatusTest {
                             Optional.empty(),
                             Optional.of(summary),
                             Optional.empty(),
+                            false,
                             List.of(),
                             Optional.empty(),
                             Optional.empty(),
@@ -254,7 +271,7 @@ class BackupStatusTest {
     void rpoDoesNotJumpWhenTheArchiverRestartsAfterAnIdlePeriod() throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var stopped = cluster.record().createdAt().plus(Duration.ofHours(5));
             var now = InstantSource.fixed(stopped.plusSeconds(4));
             var lineage = Optional.of(new LineageId("00000000000000c1-aa"));
@@ -265,14 +282,19 @@ class BackupStatusTest {
             for (var known : List.of(Optional.<LineageId>empty(), lineage, lineage)) {
                 ArchiverHeartbeat.write(
                         cluster.state(), archiver(known, Optional.empty()), "", now.instant());
-                assertThat(BackupStatus.of(cluster, now).rpo()).hasSeconds(4);
-                assertThat(BackupStatus.of(cluster, now).restorable()).contains("revision 9 (");
+                assertThat(FactReader.backups(cluster.state(), cluster.spec(), false, now).rpo())
+                        .hasSeconds(4);
+                assertThat(
+                                FactReader.backups(cluster.state(), cluster.spec(), false, now)
+                                        .restorable())
+                        .contains("revision 9 (");
             }
 
             var other = Optional.of(new LineageId("00000000000000c1-bb"));
             ArchiverHeartbeat.write(
                     cluster.state(), archiver(other, Optional.empty()), "", now.instant());
-            assertThat(BackupStatus.of(cluster, now).rpo()).isGreaterThan(Duration.ofHours(5));
+            assertThat(FactReader.backups(cluster.state(), cluster.spec(), false, now).rpo())
+                    .isGreaterThan(Duration.ofHours(5));
         }
     }
 

@@ -25,7 +25,13 @@ class ClusterDestroyCommandTest {
         var release = EtcdCommandsTest.release(directory, version).toString();
         assertThat(shell.run("etcd", "install", version, "--from", release).exit()).isZero();
         shell.register("dev");
-        var stateRoot = shell.environment().app().managerState().cluster("dev").orElseThrow();
+        var stateRoot =
+                shell.environment()
+                        .services()
+                        .clusters()
+                        .managerState()
+                        .cluster("dev")
+                        .orElseThrow();
         stateRoot.write(stateRoot.record().in(State.BOOTSTRAPPING));
         var partial =
                 Files.createDirectories(shell.stateRoot().resolve("data/.dev-1.restoring/member"));

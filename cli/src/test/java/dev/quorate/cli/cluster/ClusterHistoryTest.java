@@ -24,7 +24,7 @@ class ClusterHistoryTest {
     void tableFitsTheLineWidthAndWideTableIsComplete() throws IOException {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var now = Instant.now();
             var intent = new Intent.Reconcile();
             cluster.state()

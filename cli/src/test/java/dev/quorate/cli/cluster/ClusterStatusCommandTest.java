@@ -61,7 +61,7 @@ class ClusterStatusCommandTest {
     }
 
     private Cluster open() throws IOException {
-        return shell.environment().app().clusters().open(NAME);
+        return shell.environment().services().clusters().registry().open(NAME);
     }
 
     /// Points the last `count` hosts at client ports on which nothing listens.
@@ -102,7 +102,7 @@ class ClusterStatusCommandTest {
         assertThat(
                         status.path("conditions")
                                 .valueStream()
-                                .map(condition -> condition.path("type").asString()))
+                                .map(condition -> condition.path("reason").asString()))
                 .contains(conditionType);
         return status;
     }
@@ -147,7 +147,7 @@ class ClusterStatusCommandTest {
                         status.path("conditions")
                                 .valueStream()
                                 .filter(condition ->
-                                        condition.path("type").asString().equals("RpoMissed")))
+                                        condition.path("reason").asString().equals("RpoMissed")))
                 .singleElement()
                 .satisfies(condition -> {
                     assertThat(condition.path("severity").asString()).isEqualTo("critical");
@@ -224,7 +224,8 @@ class ClusterStatusCommandTest {
                         "automation",
                         "next");
         assertThat(status.path("conditions").path(0).propertyNames())
-                .containsExactly("type", "severity", "subject", "message", "since", "remedy");
+                .containsExactly(
+                        "type", "reason", "severity", "subject", "message", "since", "remedy");
         assertThat(status.path("mode").asString()).isEqualTo("managed");
         assertThat(status.path("backup").path("store").asString())
                 .isEqualTo("file://" + shell.stateRoot().resolve("store"));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.TestPorts;
@@ -59,15 +58,18 @@ class SpecFileTest {
 
         var warnings = new StringBuilder();
         // A command would also contact the store.
-        new SpecLoader(
-                        new Shell(directory.resolve("home")).environment().app(),
+        new Shell(directory.resolve("home"))
+                .environment()
+                .services()
+                .specs()
+                .readAny(
+                        file,
                         new ProgressListener() {
                             @Override
                             public void warning(String text) {
                                 warnings.append(text);
                             }
-                        })
-                .readAny(file);
+                        });
 
         assertThat(warnings.toString().contains("unencrypted over HTTP")).isEqualTo(warns);
     }
@@ -87,8 +89,8 @@ class SpecFileTest {
     void acceptsTheStoredSpec(int members, int hosts, String version) throws Exception {
         var shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        var app = shell.environment().app();
-        try (var cluster = app.open("dev")) {
+        var services = shell.environment().services();
+        try (var cluster = services.clusters().open("dev")) {
             var grown =
                     new LocalClusterSpec(
                                     TestPorts.of(shell.stateRoot()),
@@ -109,7 +111,7 @@ class SpecFileTest {
                             .withVersion(EtcdVersion.reported(version).orElseThrow()));
             var file = cluster.state().specFile();
 
-            assertThat(new SpecLoader(app, ProgressListener.NONE).readChange(file, cluster))
+            assertThat(services.specs().readChange(file, cluster, ProgressListener.NONE))
                     .isEqualTo(cluster.spec());
             assertThat(shell.run("host", "check", "-f", file.toString()).err())
                     .contains("has no hosts that are reached over SSH");

@@ -107,8 +107,8 @@ class CertsCommandsTest {
 
     @Test
     void clusterStatusSuggestsRenewalOnlyForExpiredClusterCertificates() throws IOException {
-        var app = shell.environment().app();
-        try (var cluster = app.clusters().open("dev")) {
+        var services = shell.environment().services();
+        try (var cluster = services.clusters().registry().open("dev")) {
             cluster.pki().issueClient("app", Duration.ofDays(1), Instant.now());
         }
 

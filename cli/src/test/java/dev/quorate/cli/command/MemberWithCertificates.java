@@ -33,8 +33,8 @@ public record MemberWithCertificates(Shell shell, HostSpec host, MemberFiles fil
                 new LocalClusterSpec(TestPorts.of(stateRoot), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, shell.stateRoot().resolve("data"));
         var host = spec.hosts().getFirst();
-        var app = shell.environment().app();
-        try (var cluster = app.clusters().prepare(spec, "", Optional.empty())) {
+        var services = shell.environment().services();
+        try (var cluster = services.clusters().registry().prepare(spec, "", Optional.empty())) {
             cluster.state().write(cluster.record().in(State.ACTIVE));
             var files =
                     cluster.pki()
@@ -43,7 +43,10 @@ public record MemberWithCertificates(Shell shell, HostSpec host, MemberFiles fil
                                     StepExecutor.certificateNames(host),
                                     spec.tls().leafValidity(),
                                     Instant.now());
-            cluster.hosts().writeRecord(host, identity(cluster, app.managerState().managerUid()));
+            cluster.hosts()
+                    .writeRecord(
+                            host,
+                            identity(cluster, services.clusters().managerState().managerUid()));
             return new MemberWithCertificates(shell, host, files);
         }
     }
@@ -70,7 +73,7 @@ public record MemberWithCertificates(Shell shell, HostSpec host, MemberFiles fil
     }
 
     public void reissue() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             cluster.pki()
                     .issueMember(
                             MEMBER,

@@ -50,7 +50,13 @@ class RemedyTest {
     }
 
     private void become(State state) throws IOException {
-        var stateRoot = shell.environment().app().managerState().cluster("dev").orElseThrow();
+        var stateRoot =
+                shell.environment()
+                        .services()
+                        .clusters()
+                        .managerState()
+                        .cluster("dev")
+                        .orElseThrow();
         stateRoot.write(stateRoot.record().in(state));
     }
 
@@ -166,7 +172,7 @@ class RemedyTest {
     }
 
     private void encryptBackups() throws IOException {
-        try (var cluster = shell.environment().app().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().open("dev")) {
             var text =
                     SpecWriter.yaml(cluster.spec())
                             .replace(
@@ -235,7 +241,7 @@ class RemedyTest {
             })
     void incompleteBootstrapSuggestsResumeInsteadOfRestore(String line) throws IOException {
         become(State.BOOTSTRAPPING);
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             // Validating flags would require the etcd binary.
             cluster.write(cluster.managedSpec().withFlags(Map.of()));
             begin(cluster, new Intent.Create("dev-1", List.of()), "cluster create dev");
@@ -259,7 +265,7 @@ class RemedyTest {
 
     @Test
     void incompleteRestoreSuggestsItsOriginalCommand() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var known = cluster.record();
             cluster.state()
                     .write(
@@ -290,12 +296,18 @@ class RemedyTest {
         become(State.DESTROYED);
         var store = directory.resolve("home/store");
         Files.createDirectories(store.resolve("dev"));
-        var clusters = shell.environment().app().clusters();
+        var clusters = shell.environment().services().clusters().registry();
         try (var before = clusters.open("dev")) {
             clusters.prepare(before.managedSpec(), "dev/00000000000000c1-aa@7", Optional.empty())
                     .close();
         }
-        var unproven = shell.environment().app().managerState().cluster("dev").orElseThrow();
+        var unproven =
+                shell.environment()
+                        .services()
+                        .clusters()
+                        .managerState()
+                        .cluster("dev")
+                        .orElseThrow();
         if (served) {
             var now = Instant.now();
             var intent = new Intent.Restore("dev-1", List.of());
@@ -351,7 +363,7 @@ class RemedyTest {
     @Test
     void corruptJournalDoesNotHideOperationsOfOtherClusters() throws IOException {
         String id;
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             begin(cluster, new Intent.Reconcile(), "cluster apply -c dev");
             id = cluster.state().journal().operations().getLast().id();
         }
@@ -377,7 +389,7 @@ class RemedyTest {
 
     @Test
     void daemonStatusShowsOtherClustersWhenOneIsUnreadable() throws IOException {
-        var stateRoot = shell.environment().app().managerState();
+        var stateRoot = shell.environment().services().clusters().managerState();
         stateRoot
                 .cluster("dev")
                 .orElseThrow()
@@ -405,7 +417,7 @@ class RemedyTest {
     @Test
     void movingAMemberSuggestsAnotherHostInsteadOfRemove() throws IOException {
         var file = directory.resolve("changed.yaml");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             // Validating flags would require the etcd binary.
             var spec = cluster.managedSpec().withFlags(Map.of());
             var host = spec.hosts().getFirst();
@@ -450,7 +462,7 @@ class RemedyTest {
     @Test
     void refusesToStartMembersWithADifferentEtcdVersion() throws IOException {
         var fixed = directory.resolve("fixed.yaml");
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var now = Instant.now();
             var intent = new Intent.Reconcile();
             var journal =
@@ -516,7 +528,13 @@ class RemedyTest {
     @Test
     void lostQuorumReportsRestorableRevision() throws IOException {
         var unknown = shell.run("cluster", "plan", "dev");
-        var records = shell.environment().app().managerState().cluster("dev").orElseThrow();
+        var records =
+                shell.environment()
+                        .services()
+                        .clusters()
+                        .managerState()
+                        .cluster("dev")
+                        .orElseThrow();
         Files.writeString(
                 Files.createDirectories(records.directory().resolve("records"))
                         .resolve("last-backup.json"),
@@ -547,7 +565,7 @@ class RemedyTest {
                 "restore run -c dev --latest --to-file x.db --yes"
             })
     void unmountedStoreIsNotReportedAsEmpty(String line) throws IOException {
-        var stateRoot = shell.environment().app().managerState();
+        var stateRoot = shell.environment().services().clusters().managerState();
         Files.writeString(
                 Files.createDirectories(stateRoot.root().resolve("clusters/dev/records"))
                         .resolve("last-backup.json"),
@@ -587,7 +605,7 @@ class RemedyTest {
     @ValueSource(strings = {"cluster status dev", "member list -c dev"})
     void printsMemberExitReasonBelowTheTable(String line) throws IOException {
         var now = Instant.now();
-        try (var cluster = shell.environment().app().clusters().open("dev")) {
+        try (var cluster = shell.environment().services().clusters().registry().open("dev")) {
             var host = cluster.spec().hosts().getFirst();
             Files.createDirectories(host.localDataDir());
             var owner = cluster.owner();

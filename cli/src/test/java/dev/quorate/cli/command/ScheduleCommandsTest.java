@@ -55,7 +55,7 @@ class ScheduleCommandsTest {
     private Optional<JobRun> daemon(String time, Job work)
             throws IOException, InterruptedException {
         now = Instant.parse(time);
-        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+        try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
             return new ScheduleRunner(cluster, JobType.SNAPSHOT, work, "daemon", shell.clock())
                     .runIfDue();
         }

@@ -59,7 +59,7 @@ class MemberCommandsTest {
     }
 
     private ManagedSpec spec() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+        try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
             return cluster.managedSpec();
         }
     }
@@ -67,13 +67,13 @@ class MemberCommandsTest {
     /// Clears the recorded applied indexes. Fake members report none, so they would appear to have
     /// been rolled back.
     private void forgetIndexes() throws IOException {
-        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+        try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
             cluster.state().writeAppliedIndexes(Map.of());
         }
     }
 
     private void write(ManagedSpec spec) {
-        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+        try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
             cluster.write(spec);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
@@ -108,7 +108,7 @@ class MemberCommandsTest {
     @Test
     void statusWarnsAboutUnfinishedBootstrapDespiteHealthyMembers() throws IOException {
         try (var _ = serve(1)) {
-            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
                 cluster.state().write(cluster.record().in(State.BOOTSTRAPPING));
             }
 
@@ -127,7 +127,7 @@ class MemberCommandsTest {
             var first = shell.run("member", "add", "-c", NAME, "--dry-run");
             assertThat(first.out()).as(first.err()).contains("Would take ");
 
-            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
                 beginAddition(cluster);
             }
             var again = shell.run("member", "add", "-c", NAME, "--dry-run");
@@ -145,7 +145,7 @@ class MemberCommandsTest {
     }
 
     private void endAdditionAsDaemon(String result, List<MemberId> voters) throws IOException {
-        try (var cluster = shell.environment().app().clusters().open(NAME)) {
+        try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
             beginAddition(cluster);
             var journal = cluster.state().journal();
             journal.resume(journal.open().orElseThrow(), 2, ClusterReconciler.USER)
@@ -162,7 +162,7 @@ class MemberCommandsTest {
             assertThat(again.out()).as(again.err()).contains("Nothing to do: 3/3 members healthy");
             assertThat(again.err()).contains("run the command again to add another member");
 
-            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
                 beginAddition(cluster).close("3/3 members healthy", Instant.now());
             }
             var another = shell.run("member", "add", "-c", NAME, "--dry-run");
@@ -280,7 +280,7 @@ class MemberCommandsTest {
     @Test
     void plansReplacementWhenLatestOperationIsACertificateRenewal() throws IOException {
         try (var _ = serve(3)) {
-            try (var cluster = shell.environment().app().clusters().open(NAME)) {
+            try (var cluster = shell.environment().services().clusters().registry().open(NAME)) {
                 var now = Instant.now();
                 cluster.state()
                         .journal()

@@ -37,7 +37,7 @@ class KeyRestoreJournalTest {
     void killRestore() throws IOException {
         shell = new Shell(directory.resolve("home"));
         shell.register("dev");
-        cluster = shell.environment().app().clusters().open("dev");
+        cluster = shell.environment().services().clusters().registry().open("dev");
         assertThatThrownBy(() ->
                         journal("app/", OnConflict.FAIL)
                                 .record(

@@ -56,7 +56,7 @@ class RunbookTest {
     void suggestsValidNameAndSizeForNewCluster() throws IOException {
         var longest = "a".repeat(57);
         shell.register(longest);
-        try (var cluster = shell.environment().app().clusters().open(longest)) {
+        try (var cluster = shell.environment().services().clusters().registry().open(longest)) {
             var spec = cluster.managedSpec();
             cluster.write(
                     new LocalClusterSpec(

@@ -37,9 +37,7 @@ public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRun
             var error = String.valueOf(failed.getMessage());
             var unchanged = "No further step was started.";
             if (failed.kind() == EtcdException.Kind.DENIED) {
-                throw spec.external().isPresent()
-                        ? AccessDenied.ofExternal(spec.name(), error, unchanged)
-                        : AccessDenied.of(spec.name(), error, unchanged);
+                throw AccessDenied.of(spec, error, unchanged);
             }
             throw ErrorCode.STEP_FAILED.error(
                     "cannot %s: %s".formatted(step.summary(), error),

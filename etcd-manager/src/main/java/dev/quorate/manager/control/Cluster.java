@@ -1,24 +1,22 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberVersions;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.manager.etcd.grpc.GrpcEtcd;
-import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.Hosts;
-import dev.quorate.manager.host.RoutedHosts;
-import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExpectedOwner;
-import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.plan.PlanPreview;
@@ -26,6 +24,7 @@ import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -42,15 +41,18 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /// An open handle to a cluster, with everything needed to observe it and, if it is managed, to
 /// change it.
 public final class Cluster implements AutoCloseable {
-    private static final int PROBES_MAX = 64;
+
+    /// The timeout for probing one member. Only a hung member takes this long.
+    public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
     private final ManagerState managerState;
     private final StoredClusterState state;
@@ -61,26 +63,45 @@ public final class Cluster implements AutoCloseable {
     private final ClusterContext context;
     private volatile ClusterObserver observer;
 
+    private final ClusterConnector connector;
+    private final ClientCredentials credentials;
+    private final Set<Capability> capabilities;
+
     /// The connection settings of an external cluster at the time it was opened.
     private final Optional<ExternalSpec> external;
 
-    /// The cluster's external dependencies, either real or simulated.
-    public record ClusterPorts(Etcd etcd, Host hosts, FanOut fanOut, Clock clock) {}
-
-    private Cluster(
-            ManagerState managerState,
-            StoredClusterState state,
-            ClusterPki pki,
-            Hosts hosts,
-            ClusterPorts ports,
-            Optional<ExternalSpec> external) {
-        this.external = external;
+    /// Decides the kind of the cluster. It selects the capabilities, the credentials and the
+    /// observer.
+    Cluster(ManagerState managerState, StoredClusterState state, ClusterConnector connector)
+            throws IOException {
         this.managerState = managerState;
         this.state = state;
-        this.pki = pki;
-        this.etcd = ports.etcd();
-        this.hosts = hosts;
-        this.clock = ports.clock();
+        this.connector = connector;
+        this.pki = state.openPki();
+        this.clock = connector.clock();
+        ClusterRecord record = state.record();
+        boolean adopted = record.external();
+        if (adopted) {
+            ClusterSpec spec = readSpec(managerState, state, true);
+            this.external = Optional.of(spec.requireExternal());
+            this.capabilities = spec.capabilities();
+        } else {
+            // The spec is not read, so that a cluster with a damaged spec can still be opened.
+            this.external = Optional.empty();
+            this.capabilities = EnumSet.allOf(Capability.class);
+        }
+        this.credentials = external.map(ClientCredentials::of).orElseGet(() -> tls(pki));
+        this.etcd = connector.etcd().connect(credentials);
+        this.hosts =
+                connector
+                        .hosts()
+                        .connect(
+                                new SshHost.Owner(
+                                        managerState.root(),
+                                        state.name(),
+                                        record.uid(),
+                                        pki::member,
+                                        clock));
 
         this.context =
                 new ClusterContext(
@@ -88,7 +109,7 @@ public final class Cluster implements AutoCloseable {
                         new ClusterContext.Subject() {
                             @Override
                             public ClusterSpec spec() throws IOException {
-                                var spec = readSpec(managerState, state, external.isPresent());
+                                var spec = readSpec(managerState, state, adopted);
                                 state.refreshFiles(spec);
                                 return spec;
                             }
@@ -111,11 +132,14 @@ public final class Cluster implements AutoCloseable {
                             }
                         },
                         etcd,
-                        ports.hosts(),
-                        ports.fanOut(),
+                        hosts,
+                        connector.fanOut(),
                         MemberCertificates.from(pki),
                         clock);
-        this.observer = new ClusterObserver(context, state, external);
+        this.observer =
+                adopted
+                        ? new AdoptedObserver(context, state, external.orElseThrow())
+                        : new ManagedObserver(context, state);
     }
 
     /// Refuses a spec file that was edited to change the mode, so that Quorate never takes over an
@@ -141,50 +165,6 @@ public final class Cluster implements AutoCloseable {
     /// @param timeout the time after which the operation stops between two steps
     public record Request(Intent intent, String command, String user, Duration timeout) {}
 
-    /// Opens a cluster without contacting its members.
-    public static Cluster open(
-            ManagerState managerState, StoredClusterState state, InstantSource clock)
-            throws IOException {
-        var pki = state.openPki();
-        var servers =
-                new SshHost.Owner(
-                        managerState.root(),
-                        state.name(),
-                        state.record().uid(),
-                        pki::member,
-                        clock);
-        var hosts =
-                new RoutedHosts(new LocalHost(managerState.root(), clock), new SshHost(servers));
-        var external = externalSpec(managerState, state);
-        var ports =
-                new ClusterPorts(
-                        new GrpcEtcd(credentials(pki, external)),
-                        hosts,
-                        FanOut.threads(PROBES_MAX),
-                        Clock.of(clock));
-        return new Cluster(managerState, state, pki, hosts, ports, external);
-    }
-
-    /// Opens a cluster with the given external dependencies.
-    public static Cluster open(
-            ManagerState managerState, StoredClusterState state, ClusterPorts ports)
-            throws IOException {
-        return new Cluster(
-                managerState,
-                state,
-                state.openPki(),
-                new LocalHost(managerState.root(), ports.clock()),
-                ports,
-                externalSpec(managerState, state));
-    }
-
-    private static Optional<ExternalSpec> externalSpec(
-            ManagerState managerState, StoredClusterState state) throws IOException {
-        return state.record().external()
-                ? readSpec(managerState, state, true).external()
-                : Optional.empty();
-    }
-
     /// Returns the client certificate that Quorate uses to connect to the members.
     public static ClientCredentials tls(ClusterPki pki) {
         var pair = pki.client(ClusterPki.OWN_CLIENT);
@@ -192,30 +172,39 @@ public final class Cluster implements AutoCloseable {
                 pair.trustedFile(), pair.certificateFile(), pair.keyFile());
     }
 
-    private static ClientCredentials credentials(ClusterPki pki, Optional<ExternalSpec> external) {
-        return external.map(ClientCredentials::of).orElseGet(() -> tls(pki));
-    }
-
     /// Returns the credentials with which Quorate connects to the members.
     public ClientCredentials credentials() {
-        return credentials(pki, external);
+        return credentials;
     }
 
-    /// Returns whether Quorate only backs up this cluster and does not manage it.
-    public boolean isExternal() {
-        return external.isPresent();
+    /// Returns whether Quorate may do this with the cluster, as decided when it was opened.
+    public boolean can(Capability wanted) {
+        return capabilities.contains(wanted);
+    }
+
+    /// @throws OperatorException [Failure#REFUSED] if this is up to the cluster's owner
+    public void require(Capability wanted) {
+        if (!can(wanted)) {
+            throw external.orElseThrow().notManaged(name());
+        }
+    }
+
+    /// Returns another handle, with the current endpoints and credentials.
+    Cluster reopen() throws IOException {
+        return connector.open(managerState, state);
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    public ManagerState managerState() {
+        return managerState;
     }
 
     /// Returns whether this handle uses the endpoints and credentials of the spec.
     boolean connectsAsIn(ClusterSpec spec) {
         return spec.external().equals(external);
-    }
-
-    /// @throws OperatorException [Failure#REFUSED] if the cluster is external
-    public void requireManaged() {
-        if (external.isPresent()) {
-            throw external.get().notManaged(name());
-        }
     }
 
     /// Returns the client endpoints to try. Some may be down, and there may be none. The cluster is
@@ -295,10 +284,10 @@ public final class Cluster implements AutoCloseable {
     public void narrow(List<HostSpec> hosts, List<URI> endpoints, List<String> leftOut)
             throws IOException {
         var spec = spec();
-        var access = spec.external().orElseThrow().withHosts(hosts).withEndpoints(endpoints);
+        var access = spec.requireExternal().withHosts(hosts).withEndpoints(endpoints);
         write(new AdoptedSpec(spec.name(), access, spec.policies()));
         state.write(KnownMembers.without(endpoints, leftOut, clock.instant()));
-        observer = new ClusterObserver(context, state, Optional.of(access));
+        observer = new AdoptedObserver(context, state, access);
     }
 
     public ExpectedOwner owner() throws IOException {
@@ -334,7 +323,7 @@ public final class Cluster implements AutoCloseable {
 
     /// Returns the context for operations, which exists only for a managed cluster.
     public ClusterContext context() {
-        requireManaged();
+        require(Capability.CHANGE_MEMBERS);
         return context;
     }
 
@@ -342,7 +331,7 @@ public final class Cluster implements AutoCloseable {
     public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
         if (!(intent instanceof Intent.Defragment)) {
-            requireManaged();
+            require(Capability.CHANGE_MEMBERS);
         }
         return observer.preview(intent, wanted, pki);
     }
@@ -398,10 +387,7 @@ public final class Cluster implements AutoCloseable {
             Request request, HeldLock lock, Duration lockTimeout, OperationListener listener)
             throws IOException, InterruptedException {
         try (var _ = lock(Role.BACKUP, request.command(), request.user(), lockTimeout)) {
-            return isExternal()
-                    ? context.defragment(
-                            request, lock, () -> observe(ProbeTimeout.NORMAL), listener)
-                    : context.defragment(request, lock, listener);
+            return observer.defragment(request, lock, listener);
         }
     }
 

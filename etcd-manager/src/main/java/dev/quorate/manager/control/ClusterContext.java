@@ -1,14 +1,17 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.DatabaseMaintainer;
+import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.IdentityTemplate;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.MembershipChanger;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.apply.StepRunner;
@@ -370,10 +373,7 @@ public record ClusterContext(
         lock.check();
         var journal = state.journal();
         var unfinished = journal.open();
-        var members =
-                spec.managed()
-                        .map(ManagedSpec::members)
-                        .filter(_ -> request.intent().setsVoterCount());
+        var members = spec.desiredMembers().filter(_ -> request.intent().setsVoterCount());
         var resumed =
                 unfinished
                         .filter(operation -> operation.intent().equals(request.intent()))

@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.MonotonicClock;

@@ -52,13 +52,16 @@ public final class ClusterRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
     private final ManagerState managerState;
+    private final ClusterConnector connector;
     private final InstantSource clock;
     private final RandomGenerator ids;
 
     /// @param ids a secure random source, because incarnations keep old members out of new clusters
-    public ClusterRegistry(ManagerState managerState, InstantSource clock, RandomGenerator ids) {
+    public ClusterRegistry(
+            ManagerState managerState, ClusterConnector connector, RandomGenerator ids) {
         this.managerState = managerState;
-        this.clock = clock;
+        this.connector = connector;
+        this.clock = connector.clock();
         this.ids = ids;
     }
 
@@ -71,7 +74,7 @@ public final class ClusterRegistry {
                             .formatted(name, managerState.stateStore().location("")),
                     managerState.clusters().isEmpty() ? RECOVER_MANAGER : "quorate cluster list");
         }
-        return Cluster.open(managerState, known.get(), clock);
+        return connector.open(managerState, known.get());
     }
 
     /// Returns the cluster whose backups a name refers to. While a restore under the same name is
@@ -95,7 +98,7 @@ public final class ClusterRegistry {
             return known;
         }
         known.close();
-        return Cluster.open(managerState, before.get(), clock);
+        return connector.open(managerState, before.get());
     }
 
     /// Returns whether the cluster is a restore of a predecessor with the same name that never
@@ -152,7 +155,7 @@ public final class ClusterRegistry {
         var specs = new ArrayList<ClusterSpec>();
         for (var drill : managerState.drillDirectories()) {
             try {
-                specs.addAll(new ClusterRegistry(drill, clock, ids).readableSpecs());
+                specs.addAll(new ClusterRegistry(drill, connector, ids).readableSpecs());
             } catch (IOException | UncheckedIOException | NoSuchElementException over) {
                 LOG.debug("a drill finished while its spec was being read", over);
             }
@@ -244,7 +247,7 @@ public final class ClusterRegistry {
                     if (caDirectory.isPresent()) {
                         importCas(caDirectory.get(), known.get(), spec);
                     }
-                    var bootstrapping = Cluster.open(managerState, known.get(), clock);
+                    var bootstrapping = connector.open(managerState, known.get());
                     if (!bootstrapping.state().journal().hasSteps()) {
                         bootstrapping.write(spec);
                     }
@@ -261,12 +264,11 @@ public final class ClusterRegistry {
                                 : Optional.of(caDirectory.get().toRealPath());
                 var within = within(given, known.get().directory());
                 var kept = managerState.retire(spec.name(), known.get().record().uid());
-                return Cluster.open(
+                return connector.open(
                         managerState,
-                        record(spec, origin, within.map(kept::resolve).or(() -> given), signer),
-                        clock);
+                        record(spec, origin, within.map(kept::resolve).or(() -> given), signer));
             }
-            return Cluster.open(managerState, record(spec, origin, caDirectory, signer), clock);
+            return connector.open(managerState, record(spec, origin, caDirectory, signer));
         }
     }
 
@@ -343,7 +345,7 @@ public final class ClusterRegistry {
                                             State.ACTIVE,
                                             "",
                                             true)));
-            return Cluster.open(managerState, state, clock);
+            return connector.open(managerState, state);
         }
     }
 
@@ -391,7 +393,7 @@ public final class ClusterRegistry {
                 state.write(KnownMembers.NONE);
                 state.write(before.get().in(State.ACTIVE));
             }
-            return Cluster.open(managerState, state, clock);
+            return connector.open(managerState, state);
         }
     }
 

@@ -1,12 +1,11 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Clock;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
-import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,23 +17,18 @@ public final class ExternalMonitor implements ClusterMonitor {
 
     private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-    private final ManagerState directory;
     private final ClusterReconciler.Supervisor daemon;
-    private final InstantSource clock;
+    private final Clock clock;
     private final EventRecorder events;
     private Cluster cluster;
 
     /// @param cluster closed with the monitor
-    public ExternalMonitor(
-            ManagerState directory,
-            Cluster cluster,
-            ClusterReconciler.Supervisor daemon,
-            InstantSource clock)
+    public ExternalMonitor(Cluster cluster, ClusterReconciler.Supervisor daemon)
             throws IOException {
-        this.directory = directory;
+
         this.cluster = cluster;
         this.daemon = daemon;
-        this.clock = clock;
+        this.clock = cluster.clock();
         this.events = EventRecorder.of(cluster.state(), daemon.listener());
     }
 
@@ -43,11 +37,11 @@ public final class ExternalMonitor implements ClusterMonitor {
         daemon.check();
         var spec = cluster.spec();
         if (!cluster.connectsAsIn(spec)) {
-            var reopened = Cluster.open(directory, cluster.state(), clock);
+            var reopened = cluster.reopen();
             cluster.close();
             cluster = reopened;
         }
-        var begun = Stopwatch.start();
+        var begun = Stopwatch.start(clock);
         var view = cluster.observe(spec, DEADLINE);
         daemon.listener().observed(spec, view, begun.elapsed());
         events.outstanding(List.of(), view.at());

@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 
 import org.slf4j.Logger;

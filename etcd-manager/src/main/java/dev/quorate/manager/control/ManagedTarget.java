@@ -1,6 +1,7 @@
 package dev.quorate.manager.control;
 
 import dev.quorate.io.DiskReserve;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;

@@ -1,8 +1,11 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.StepOutcome;
 import dev.quorate.manager.apply.StepOutcome.Applied;
 import dev.quorate.manager.apply.StepOutcome.Failed;

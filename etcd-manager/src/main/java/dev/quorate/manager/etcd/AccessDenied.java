@@ -2,7 +2,8 @@ package dev.quorate.manager.etcd;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
 
 /// Builds the error for a request that etcd's authentication denies to Quorate.
 ///
@@ -14,30 +15,38 @@ public final class AccessDenied {
 
     /// @param etcdError etcd's error message, including the denied call
     /// @param unchanged a sentence that says what was not changed
+    public static OperatorException of(ClusterSpec spec, String etcdError, String unchanged) {
+        if (spec.can(Capability.ISSUE_CERTIFICATES)) {
+            return of(spec.name(), etcdError, unchanged);
+        }
+        return ErrorCode.ETCD_DENIED.error(
+                "etcd denied access to cluster \"%s\": %s".formatted(spec.name(), etcdError),
+                unchanged,
+                remedy(spec));
+    }
+
+    /// Returns the error for a cluster whose certificates Quorate issues.
     public static OperatorException of(String cluster, String etcdError, String unchanged) {
         return ErrorCode.ETCD_DENIED.error(
-                "etcd denied access to user %s (authentication is enabled in cluster \"%s\"): %s"
-                        .formatted(ClusterPki.OWN_CLIENT, cluster, etcdError),
+                "etcd denied access to Quorate's certificate (authentication is enabled in cluster \"%s\"): %s"
+                        .formatted(cluster, etcdError),
                 unchanged,
                 remedy(cluster));
     }
 
-    /// Like [#of], for an external cluster, whose users Quorate does not manage.
-    public static OperatorException ofExternal(String cluster, String etcdError, String unchanged) {
-        return ErrorCode.ETCD_DENIED.error(
-                "etcd denied access to cluster \"%s\": %s".formatted(cluster, etcdError),
-                unchanged,
-                "set external.auth to a user with the root role in a copy of the spec\nquorate cluster apply -c %s -f COPY"
-                        .formatted(cluster));
+    /// Returns the steps that give Quorate the `root` role.
+    public static String remedy(ClusterSpec spec) {
+        if (spec.can(Capability.ISSUE_CERTIFICATES)) {
+            return remedy(spec.name());
+        }
+        return "set external.auth to a user with the root role in a copy of the spec\nquorate cluster apply -c %s -f COPY"
+                .formatted(spec.name());
     }
 
-    /// Returns the commands that grant Quorate's user the `root` role.
+    /// A new certificate is for the user `root`, which etcd requires before it enables
+    /// authentication.
     public static String remedy(String cluster) {
-        var etcdctl = "quorate etcdctl -c %s -- --user root user ".formatted(cluster);
-        return etcdctl
-                + "add %s --no-password\n".formatted(ClusterPki.OWN_CLIENT)
-                + etcdctl
-                + "grant-role %s root  # then run the same command again"
-                        .formatted(ClusterPki.OWN_CLIENT);
+        return "quorate certs renew -c %s --all  # gives Quorate a certificate for the user root"
+                .formatted(cluster);
     }
 }

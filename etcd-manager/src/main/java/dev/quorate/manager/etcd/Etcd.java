@@ -7,6 +7,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// A client for etcd's cluster and maintenance APIs. Each call goes only to the given endpoint and
@@ -56,6 +57,17 @@ public interface Etcd extends AutoCloseable {
             throws EtcdException, InterruptedException {
         throw new EtcdException(
                 EtcdException.Kind.UNSUPPORTED, "this client cannot read the cluster version");
+    }
+
+    /// Counts the keys at a revision on any of these members.
+    default long countKeys(List<Endpoint> members, long revision, Duration deadline)
+            throws EtcdException, IOException, InterruptedException {
+        throw new EtcdException(EtcdException.Kind.UNSUPPORTED, "this client cannot read keys");
+    }
+
+    /// Returns a client with the same credentials and its own connections. The caller closes it.
+    default WatchClient newWatchClient() {
+        throw new UnsupportedOperationException("this client cannot watch");
     }
 
     @Override

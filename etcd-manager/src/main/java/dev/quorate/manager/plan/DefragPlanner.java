@@ -10,7 +10,7 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
-import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.time.Duration;
@@ -138,7 +138,7 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
         }
         var spec = context.spec();
         var raise =
-                spec.external().isPresent()
+                !spec.can(Capability.PROVISION)
                         ? "raise etcd's --quota-backend-bytes"
                         : "raise etcd.quota in the spec and apply it";
         var full =
@@ -157,8 +157,9 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
         // The quota of an external cluster is unknown. If it is still exceeded, etcd raises the
         // alarm again.
         return Optional.of(
-                spec instanceof ManagedSpec own
-                                && largest() + HEADROOM_BYTES > own.etcd().quotaBytes()
+                spec.desiredSettings()
+                                .filter(etcd -> largest() + HEADROOM_BYTES > etcd.quotaBytes())
+                                .isPresent()
                         ? full
                         : context.guard().check(step, "etcd accepts writes again"));
     }

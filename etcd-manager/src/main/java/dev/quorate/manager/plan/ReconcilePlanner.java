@@ -299,7 +299,17 @@ record ReconcilePlanner(PlanContext context) {
             return context.allHealthy();
         }
         var notMounted = new DegradedConditions(context).notMounted();
-        if (notMounted.isPresent()) {
+        if (notMounted.isPresent() && namesOneMember()) {
+            // Each such member needs its own command, so one must not block the command for
+            // another.
+            boolean othersHealthy =
+                    context.view().voters().stream()
+                            .allMatch(voter ->
+                                    voter.healthy() || DegradedConditions.recordMissing(voter));
+            if (othersHealthy) {
+                return new Converged("the member was removed, but " + notMounted.get().problem());
+            }
+        } else if (notMounted.isPresent()) {
             return notMounted.get();
         }
         var name = context.spec().name();
@@ -314,6 +324,11 @@ record ReconcilePlanner(PlanContext context) {
                                         String.join(", ", unsettled)),
                         "quorate member logs %1$s -c %2$s\nquorate member replace %1$s -c %2$s  # if the member cannot recover"
                                 .formatted(firstUnhealthy(), name)));
+    }
+
+    private boolean namesOneMember() {
+        Intent intent = context.operation().intent();
+        return intent instanceof Replace || intent instanceof Remove;
     }
 
     private String firstUnhealthy() {

@@ -88,4 +88,8 @@ public record Machine(
     public String toString() {
         return "Machine[%s, user %s]".formatted(platform(), userName);
     }
+
+    public Machine withVariables(Map<String, String> other) {
+        return new Machine(other, osName, osArch, userName);
+    }
 }

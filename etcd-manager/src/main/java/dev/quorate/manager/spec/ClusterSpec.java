@@ -1,12 +1,14 @@
 package dev.quorate.manager.spec;
 
 import dev.quorate.manager.spec.cron.CronSchedule;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// The desired state of a cluster, stored in `cluster.yaml`.
@@ -30,6 +32,37 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
 
     ClusterSpec withBackup(BackupSettings wanted);
 
+    Set<Capability> capabilities();
+
+    default boolean can(Capability wanted) {
+        return capabilities().contains(wanted);
+    }
+
+    /// Returns `managed` or `external`, for output.
+    String mode();
+
+    /// Returns the number of voters, unless the cluster's owner chooses it.
+    default Optional<Integer> desiredMembers() {
+        return Optional.empty();
+    }
+
+    /// Returns the etcd version, unless the cluster's owner chooses it.
+    default Optional<EtcdVersion> desiredVersion() {
+        return Optional.empty();
+    }
+
+    /// Returns the quota and the flags, unless the cluster's owner chooses them.
+    default Optional<EtcdSettings> desiredSettings() {
+        return Optional.empty();
+    }
+
+    /// Returns the spec of a cluster that is known to be external.
+    ///
+    /// @throws java.util.NoSuchElementException if it is managed
+    default ExternalSpec requireExternal() {
+        return external().orElseThrow();
+    }
+
     default Optional<ManagedSpec> managed() {
         return this instanceof ManagedSpec managed ? Optional.of(managed) : Optional.empty();
     }
@@ -44,7 +77,7 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     ///
     /// @throws dev.quorate.OperatorException if the cluster is external
     default ManagedSpec requireManaged() {
-        return managed().orElseThrow(() -> external().orElseThrow().notManaged(name()));
+        return managed().orElseThrow(() -> requireExternal().notManaged(name()));
     }
 
     default BackupSettings backup() {
@@ -176,7 +209,7 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     /// Returns the size of a cluster that replaces this one. An even size is rounded down, which
     /// tolerates the same number of failures.
     default int membersForNewCluster() {
-        return managed().map(spec -> (spec.members() - 1) | 1).orElse(1);
+        return desiredMembers().map(members -> (members - 1) | 1).orElse(1);
     }
 
     /// Returns a copy that encrypts backups for these recipients; an empty list disables
@@ -198,7 +231,7 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
 
     /// Returns the hosts on which Quorate may run commands, including those of an external cluster.
     default List<HostSpec> accessibleHosts() {
-        return external().map(ExternalSpec::hosts).orElse(hosts());
+        return hosts();
     }
 
     /// Returns whether Quorate places members on other machines.

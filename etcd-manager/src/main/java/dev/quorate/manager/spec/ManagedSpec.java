@@ -3,8 +3,11 @@ package dev.quorate.manager.spec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /// The spec of a cluster whose members, binaries and certificates Quorate manages.
 ///
@@ -96,5 +99,30 @@ public record ManagedSpec(
     @Override
     public ManagedSpec withEscrow(List<String> added) {
         return (ManagedSpec) ClusterSpec.super.withEscrow(added);
+    }
+
+    @Override
+    public Set<Capability> capabilities() {
+        return EnumSet.allOf(Capability.class);
+    }
+
+    @Override
+    public String mode() {
+        return "managed";
+    }
+
+    @Override
+    public Optional<Integer> desiredMembers() {
+        return Optional.of(members);
+    }
+
+    @Override
+    public Optional<EtcdVersion> desiredVersion() {
+        return Optional.of(version);
+    }
+
+    @Override
+    public Optional<EtcdSettings> desiredSettings() {
+        return Optional.of(etcd);
     }
 }

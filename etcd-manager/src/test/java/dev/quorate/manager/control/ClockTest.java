@@ -2,6 +2,8 @@ package dev.quorate.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Clock;
+
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
@@ -262,6 +263,8 @@ class ClusterContextTest {
         var readings = new AtomicLong();
         InstantSource clock = () -> begun.plusMillis(readings.incrementAndGet());
         return new ClusterRegistry(
-                ManagerState.open(directory.resolve("home")), clock, new Random(1));
+                ManagerState.open(directory.resolve("home")),
+                ClusterConnector.system(clock),
+                new Random(1));
     }
 }

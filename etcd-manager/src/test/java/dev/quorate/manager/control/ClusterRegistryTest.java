@@ -164,7 +164,7 @@ class ClusterRegistryTest {
         prepare();
         var drill = choosingTheSame().create("c", 1, EtcdVersion.DEFAULT, directory.resolve("d"));
         var place = ManagerState.open(DurableFiles.directory(stateDirectory.drills().resolve("c")));
-        new ClusterRegistry(place, InstantSource.system(), new Random(1))
+        new ClusterRegistry(place, ClusterConnector.system(InstantSource.system()), new Random(1))
                 .prepare(drill, "", Optional.empty())
                 .close();
 
@@ -183,7 +183,8 @@ class ClusterRegistryTest {
     }
 
     private ClusterRegistry clusters() {
-        return new ClusterRegistry(stateDirectory, InstantSource.system(), new Random(1));
+        return new ClusterRegistry(
+                stateDirectory, ClusterConnector.system(InstantSource.system()), new Random(1));
     }
 
     private ManagedSpec prepare() throws IOException {

@@ -2,9 +2,8 @@ package dev.quorate.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.control.Cluster.ClusterPorts;
+import dev.quorate.Clock;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
-import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
@@ -12,6 +11,7 @@ import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.simulation.TestHostAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.TestPorts;
@@ -64,24 +64,20 @@ class ClusterTest {
                         .create("c", 1, EtcdVersion.DEFAULT, directory.resolve("data"));
         var clock = InstantSource.system();
         try (var created =
-                new ClusterRegistry(stateRoot, clock, new Random(1))
+                new ClusterRegistry(stateRoot, ClusterConnector.system(clock), new Random(1))
                         .prepare(spec, "", Optional.empty())) {
             created.state().writeAppliedIndexes(Map.of(MEMBER, 5L));
-            return Cluster.open(
-                    stateRoot,
-                    created.state(),
-                    new ClusterPorts(
-                            new GrpcEtcd(Cluster.tls(created.pki())),
-                            new ProgressingHost(created.state(), created.owner()),
-                            FanOut.threads(1),
-                            Clock.of(clock)));
+            var hosts = new ProgressingHost(created.state(), created.owner());
+            return new ClusterConnector(
+                            GrpcEtcd::new, _ -> hosts, FanOut.threads(1), Clock.of(clock))
+                    .open(stateRoot, created.state());
         }
     }
 
     /// A host whose member has exited. Another process starts it during the observation and records
     /// its progress.
     private record ProgressingHost(StoredClusterState records, ExpectedOwner owner)
-            implements Host {
+            implements TestHostAccess {
         @Override
         public HostFacts inspect(HostSpec host) throws IOException {
             long end = records.appliedIndexes().getOrDefault(MEMBER, 0L);

@@ -1,6 +1,6 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.control.Clock;
+import dev.quorate.Clock;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.state.ClusterState;

@@ -2,10 +2,10 @@ package dev.quorate.manager.simulation;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.spec.ManagedSpec;

@@ -5,6 +5,7 @@ import dev.quorate.manager.simulation.Entry.Change;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.TreeMap;
 
 /// A member's persistent state: term, log and commit index.
 final class DataDir {
@@ -165,6 +166,8 @@ final class DataDir {
         var change = entry(committed).change();
         if (change instanceof Change.Write(var _, var lines)) {
             revision += lines;
+        } else if (change instanceof Change.Restored(var keys)) {
+            revision = keys.revision();
         } else {
             config = config.after(change);
         }
@@ -194,5 +197,26 @@ final class DataDir {
             }
         }
         return false;
+    }
+
+    /// Returns the keys after the first `entries` entries, if each write is one revision.
+    Keyspace keyspace(int entries) {
+        var keys = new TreeMap<Long, Integer>();
+        long last = 1;
+        long compacted = -1;
+        long bump = 0;
+        for (Entry entry : log.subList(0, entries)) {
+            if (entry.change() instanceof Change.Write write) {
+                keys.put(++last, write.id());
+            } else if (entry.change() instanceof Change.Restored(var restored)) {
+                keys.putAll(restored.writes());
+                last = restored.revision();
+                bump = restored.bumpRevision();
+                compacted = restored.compactRevision();
+            } else if (entry.change() instanceof Change.Compact(var at)) {
+                compacted = Math.max(compacted, at);
+            }
+        }
+        return new Keyspace(keys, last, compacted, bump);
     }
 }

@@ -13,6 +13,11 @@ record Entry(long term, long index, Change change) {
         /// @param lines how many real log entries it represents
         record Write(int id, int lines) implements Change {}
 
+        /// The database that a restore has installed.
+        record Restored(Keyspace keys) implements Change {}
+
+        record Compact(long revision) implements Change {}
+
         record Add(Peer peer) implements Change {}
 
         record Promote(long id) implements Change {}
@@ -24,7 +29,7 @@ record Entry(long term, long index, Change change) {
         default boolean ofMembership() {
             return switch (this) {
                 case Add _, Promote _, Remove _ -> true;
-                case Noop _, Write _, Publish _ -> false;
+                case Noop _, Restored _, Compact _, Write _, Publish _ -> false;
             };
         }
     }

@@ -13,10 +13,10 @@ import java.io.OutputStream;
 import java.time.Duration;
 
 /// Forwards every call. Planted bugs override single methods.
-class ForwardingEtcd implements Etcd {
+public class ForwardingEtcd implements Etcd {
     private final Etcd delegate;
 
-    ForwardingEtcd(Etcd delegate) {
+    protected ForwardingEtcd(Etcd delegate) {
         this.delegate = delegate;
     }
 

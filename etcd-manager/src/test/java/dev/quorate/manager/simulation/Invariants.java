@@ -16,7 +16,7 @@ final class Invariants {
     private final MembershipInvariants membership;
     private final DataInvariants data;
     private boolean disabled;
-    private boolean replacements;
+    private boolean services;
 
     Invariants(World world) {
         operations = new OperationInvariants(world);
@@ -29,10 +29,10 @@ final class Invariants {
         disabled = true;
     }
 
-    /// Disables the checks that assume one incarnation. [ReplacementSimulationTest] accounts for
-    /// the writes instead.
-    void allowReplacements() {
-        replacements = true;
+    /// Disables the checks that assume one incarnation, or read the model of the journal. The real
+    /// services keep a real journal, and their tests account for the writes.
+    void allowServices() {
+        services = true;
     }
 
     /// Returns the lock epoch of the last journaled membership change.
@@ -72,7 +72,7 @@ final class Invariants {
 
     /// Called when a leader has quorum.
     void committed(Member leader) {
-        if (!disabled && !replacements) {
+        if (!disabled && !services) {
             data.committed(leader);
         }
     }
@@ -107,7 +107,7 @@ final class Invariants {
 
     void journaled(SimulatedProcess program, String operation, JournalEntry entry) {
         operations.journaled(program, operation, entry);
-        if (!replacements && !entry.voters().isEmpty() && operations.clears(operation)) {
+        if (!entry.voters().isEmpty() && operations.clears(operation)) {
             membership.fenced(program);
         }
     }
@@ -115,7 +115,9 @@ final class Invariants {
     /// Called before a membership or leadership change is sent.
     void beforeRequest(SimulatedProcess program, Machine machine, MembershipChange change) {
         operations.checkHoldsLock(program);
-        membership.beforeRequest(program, machine, change);
+        if (!services) {
+            membership.beforeRequest(program, machine, change);
+        }
     }
 
     /// Called when a process requests the member list from a foreign etcd.
@@ -131,7 +133,9 @@ final class Invariants {
     /// Called before a compaction, a defragmentation or a disarm request is sent.
     void beforeMaintenance(SimulatedProcess program, Machine machine, Etcd.Maintenance request) {
         operations.checkHoldsLock(program);
-        operations.announced(program, PlanStep.DatabaseStep.class, request.toString());
+        if (!services) {
+            operations.announced(program, PlanStep.DatabaseStep.class, request.toString());
+        }
         if (request instanceof Etcd.Maintenance.Defragment) {
             operations.defragmenting(program, machine);
         }
@@ -139,28 +143,28 @@ final class Invariants {
 
     /// Called after a membership change has committed.
     void changed(MembershipRequest request, Change change) {
-        if (!disabled) {
+        if (!disabled && !services) {
             membership.changed(request, change);
         }
     }
 
     /// Called before a member is stopped.
     void stopping(SimulatedProcess program, Machine machine) {
-        if (!disabled && !replacements) {
+        if (!disabled && !services) {
             membership.stopping(program, machine);
         }
     }
 
     /// Called before data is quarantined.
     void beforeQuarantine(SimulatedProcess program, Machine machine) {
-        if (!disabled && !replacements) {
+        if (!disabled && !services) {
             data.beforeQuarantine(program, machine);
         }
     }
 
     /// Called before an identity record is written.
     void beforeRecordWrite(SimulatedProcess program, Machine machine, IdentityRecord identity) {
-        if (!disabled && !replacements) {
+        if (!disabled && !services) {
             data.beforeRecordWrite(program, machine, identity);
         }
     }

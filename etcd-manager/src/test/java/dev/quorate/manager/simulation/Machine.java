@@ -379,4 +379,9 @@ final class Machine {
     void place(DataDir prepared) {
         data = prepared;
     }
+
+    /// Starts etcd with its last flags and no guard, as an owner's unit does.
+    void restart() {
+        EtcdStartup.of(world, this, commandLine.subList(1, commandLine.size())).run();
+    }
 }

@@ -46,7 +46,7 @@ record Membership(TreeMap<Long, Peer> byId, Set<Long> removed, List<Peer> voters
             case Change.Remove(var id) -> without(id);
             case Change.Publish(var id, var name, var url) ->
                     peer(id).map(peer -> with(peer.published(name, url))).orElse(this);
-            case Change.Noop _, Change.Write _ -> this;
+            case Change.Restored _, Change.Compact _, Change.Noop _, Change.Write _ -> this;
         };
     }
 

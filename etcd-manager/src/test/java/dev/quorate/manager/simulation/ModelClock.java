@@ -1,6 +1,6 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.control.Clock;
+import dev.quorate.Clock;
 
 import java.time.Duration;
 import java.time.Instant;

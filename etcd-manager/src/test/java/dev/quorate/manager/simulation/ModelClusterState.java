@@ -57,7 +57,7 @@ record ModelClusterState(World world, SimulatedProcess program, ModelStateDirect
 
     @Override
     public boolean hasSnapshot(String incarnation) {
-        return state.snapshots().containsKey(incarnation);
+        return false;
     }
 
     @Override

@@ -3,7 +3,6 @@ package dev.quorate.manager.simulation;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
@@ -24,7 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// The host access of one simulated process, including each host's start guard.
-final class ModelHosts implements Host {
+class ModelHosts implements TestHostAccess {
     private static final Duration ACCESS = Duration.ofMillis(5);
     private static final Duration NO_ACCESS = Duration.ofSeconds(2);
     private static final Duration ENDING = Duration.ofMillis(300);

@@ -147,6 +147,13 @@ record ModelLocks(World world, SimulatedProcess program, ModelStateDirectory sta
                 .map(Owner::holder);
     }
 
+    @Override
+    public Optional<Holder> predecessor(Role role) {
+        return Optional.ofNullable(state.slot(role).tenant)
+                .filter(tenant -> !tenant.released() && !tenant.program().dead())
+                .map(Owner::holder);
+    }
+
     private final class ModelLock implements HeldLock {
         private final Slot slot;
         private final Holder mine;

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +28,7 @@ final class ModelStateDirectory {
     private final TreeMap<String, List<JournalEntry>> journal = new TreeMap<>();
     private final EnumMap<Role, ModelLocks.Slot> slots = new EnumMap<>(Role.class);
     private final List<ClusterEvent> events = new ArrayList<>();
-    private final Map<String, ModelSource.Snapshot> snapshots = new HashMap<>();
+
     private ManagedSpec spec;
     private ClusterRecord record;
     private Map<MemberId, Long> indexes = Map.of();
@@ -160,30 +159,6 @@ final class ModelStateDirectory {
         indexes = old.indexes();
         conditions = old.conditions();
         suspensions = old.suspensions();
-    }
-
-    /// Returns the snapshots that in-place restores have kept, by incarnation.
-    Map<String, ModelSource.Snapshot> snapshots() {
-        return snapshots;
-    }
-
-    /// Returns an action that rolls everything back to now, including the record.
-    ///
-    /// @param whole false for an escrow, which has no snapshots and no journal
-    Runnable checkpoint(boolean whole) {
-        var old = copy();
-        var oldRecord = record;
-        var kept = Map.copyOf(snapshots);
-        return () -> {
-            restore(old);
-            record = oldRecord;
-            snapshots.clear();
-            if (whole) {
-                snapshots.putAll(kept);
-            } else {
-                loseJournal();
-            }
-        };
     }
 
     void loseObservations() {

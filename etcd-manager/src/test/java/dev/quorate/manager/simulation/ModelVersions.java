@@ -1,6 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.host.Host.LaunchSpec;
+import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -31,6 +32,10 @@ final class ModelVersions {
         return of(machine).minor() < 6 ? "" : "3.%d.0".formatted(cluster);
     }
 
+    int minor() {
+        return cluster;
+    }
+
     ClusterVersion cluster() {
         return new ClusterVersion(cluster, cluster, downgrade.isPresent());
     }
@@ -43,6 +48,12 @@ final class ModelVersions {
     /// Records a start, and returns whether etcd accepts its settings.
     boolean start(Machine machine, LaunchSpec launch) {
         var minor = launch.version().minor();
+        // A restored member has no cluster version yet.
+        if (machine.record()
+                .filter(record -> record.state() == IdentityRecord.State.PLACED)
+                .isPresent()) {
+            cluster = minor;
+        }
         if (minor < cluster || minor > cluster + 1) {
             throw new Violation(
                     "version-compatible",

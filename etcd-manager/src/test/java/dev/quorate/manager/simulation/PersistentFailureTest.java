@@ -43,7 +43,7 @@ class PersistentFailureTest {
                     .singleElement()
                     .satisfies(entry -> {
                         assertThat(entry.code()).isEqualTo("ETCD_DENIED");
-                        assertThat(entry.remedy()).contains("grant-role quorate root");
+                        assertThat(entry.remedy()).contains("quorate certs renew -c c --all");
                     });
         }
     }

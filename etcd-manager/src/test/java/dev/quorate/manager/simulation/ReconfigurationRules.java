@@ -169,7 +169,12 @@ class ReconfigurationRules {
                     config.peer(id).isPresent()
                             ? Optional.empty()
                             : Optional.of(missing(config, id));
-            case Change.Publish _, Change.Noop _, Change.Write _ -> Optional.empty();
+            case Change.Publish _,
+                    Change.Restored _,
+                    Change.Compact _,
+                    Change.Noop _,
+                    Change.Write _ ->
+                    Optional.empty();
         };
     }
 

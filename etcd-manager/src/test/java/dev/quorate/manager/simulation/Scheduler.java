@@ -116,7 +116,7 @@ final class Scheduler {
         events.add(new Event(when, sequence++, () -> {}, actor));
     }
 
-    private void fail(Throwable unexpected) {
+    void fail(Throwable unexpected) {
         if (problem == null) {
             problem = unexpected;
         }

@@ -22,7 +22,8 @@ final class SimulatedProcess implements FanOut {
     private final long pid;
     private final Map<Integer, ConfirmedList> confirmed = new HashMap<>();
     private Scheduler.@Nullable Actor actor;
-    private boolean dead;
+    private volatile boolean dead;
+    private Runnable atCrashPoint = () -> {};
     private boolean stopRequested;
     private long frozenSince;
     private long frozenUntil;
@@ -128,12 +129,19 @@ final class SimulatedProcess implements FanOut {
     /// Performs a side effect, with a crash point before and after it.
     <T, E extends Exception> T effect(String what, Effect<T, E> effect)
             throws E, InterruptedException {
-        enter();
+        crashPoint();
         var number = world.countEffect(this);
         world.strike(this, number, what, true);
         inFlight = world.now() < frozenUntil;
         enter();
-        var result = effect.happen();
+        T result;
+        try {
+            result = effect.happen();
+        } catch (Violation violation) {
+            // The command line would report it as an internal error, and the run would continue.
+            world.timeline().fail(violation);
+            throw violation;
+        }
         inFlight = false;
         world.checkAfter();
         world.strike(this, number, what, false);
@@ -221,5 +229,16 @@ final class SimulatedProcess implements FanOut {
 
     Instant wall() {
         return world.wall();
+    }
+
+    void atCrashPoint(Runnable action) {
+        atCrashPoint = action;
+    }
+
+    /// Marks the instant before a side effect.
+    void crashPoint() {
+        enter();
+        atCrashPoint.run();
+        enter();
     }
 }

@@ -147,7 +147,7 @@ final class Simulation implements AutoCloseable {
         return binaries.computeIfAbsent(version, Simulation::standIns);
     }
 
-    private static EtcdBinaries standIns(EtcdVersion version) {
+    static EtcdBinaries standIns(EtcdVersion version) {
         var digests = new HashMap<EtcdBinary, Sha256>();
         for (var binary : EtcdBinary.values()) {
             digests.put(binary, new Sha256("0".repeat(64)));

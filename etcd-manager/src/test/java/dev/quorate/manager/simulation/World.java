@@ -21,9 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 
 /// The simulated environment: machines, network, disks, etcd, the manager's state directory and
 /// clock, and a writing client.
@@ -70,8 +68,7 @@ final class World {
     private String lastRefusal = "";
     private @Nullable CrashPoint strike;
     private Consumer<SimulatedProcess> onEnd = _ -> {};
-    private BiConsumer<Long, Integer> onAcknowledged = (_, _) -> {};
-    private IntConsumer onEffect = _ -> {};
+
     private final Map<Path, DataDir> prepared = new HashMap<>();
 
     /// A network fault that affects one etcd request.
@@ -284,7 +281,7 @@ final class World {
             var id = writes++;
             if (raft.propose(machine.process().get(), new Change.Write(id, lines))) {
                 acknowledged.set(id);
-                onAcknowledged.accept(machine.process().get().data().clusterId(), id);
+
                 linesWritten += lines;
             }
         }
@@ -295,27 +292,9 @@ final class World {
                 this::write);
     }
 
-    /// @param listener gets the cluster ID and the write
-    void onAcknowledged(BiConsumer<Long, Integer> listener) {
-        onAcknowledged = listener;
-    }
-
     /// Returns the data directories that the restore tool has built, by path.
     Map<Path, DataDir> prepared() {
         return prepared;
-    }
-
-    /// Runs an action just before a side effect.
-    ///
-    /// @param effect the number of the side effect, counted from now
-    void atEffect(int effect, Runnable action) {
-        int number = effectsInAll + effect;
-        onEffect =
-                counted -> {
-                    if (counted == number) {
-                        action.run();
-                    }
-                };
     }
 
     List<ActiveAlarm> alarms() {
@@ -428,7 +407,7 @@ final class World {
         if (++effectsInAll > EFFECTS_MAX) {
             throw new Violation("liveness", "more than %d side effects".formatted(EFFECTS_MAX));
         }
-        onEffect.accept(effectsInAll);
+
         return ++effects;
     }
 

@@ -9,9 +9,10 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.inspect.KeyScope;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.plan.model.Intent;
@@ -210,14 +211,20 @@ public final class DrillRunner {
         private Cluster prepare() throws IOException {
             try (var _ = managerState.lockPorts()) {
                 var clusters =
-                        new ClusterRegistry(scratchState, settings.clock(), new SecureRandom());
+                        new ClusterRegistry(
+                                scratchState,
+                                ClusterConnector.system(settings.clock()),
+                                new SecureRandom());
                 return clusters.prepare(spec(), Restorer.origin(plan), Optional.empty());
             }
         }
 
         private ManagedSpec spec() throws IOException {
             var known =
-                    new ClusterRegistry(managerState, settings.clock(), new SecureRandom())
+                    new ClusterRegistry(
+                                    managerState,
+                                    ClusterConnector.system(settings.clock()),
+                                    new SecureRandom())
                             .readableSpecs();
             return new LocalClusterSpec(settings.ports(), LocalClusterSpec.portsOf(known))
                     .create(

@@ -316,7 +316,7 @@ public final class ControlPlaneRebuild {
     ///
     /// @return whether no etcd runs, and renewing the nodes' certificates also renews Quorate's
     public boolean refreshClient(List<EtcdNode> nodes) throws IOException, InterruptedException {
-        var file = cluster.spec().external().flatMap(ExternalSpec::client).map(at -> at.certFile());
+        var file = cluster.spec().requireExternal().client().map(at -> at.certFile());
         if (file.isEmpty()
                 || !(nodes.getFirst() instanceof KubeadmNode node)
                 || ExpiredCertificates.end(Files.readString(file.get()))

@@ -91,7 +91,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
 
     static void requireCa(Cluster cluster, HostSpec host, EtcdManifest etcd, String pem)
             throws IOException {
-        if (!hasAny(pem, cluster.spec().external().orElseThrow().caFile())) {
+        if (!hasAny(pem, cluster.spec().requireExternal().caFile())) {
             throw ExternalSteps.wrongHosts(
                     cluster,
                     "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"

@@ -298,7 +298,7 @@ public final class NodeTarget implements DataTarget {
     /// Removes the nodes that are left out from the spec, with their endpoints, before any restored
     /// member starts. Together they could return with a quorum, and be taken for the cluster.
     private void dropOmitted(Intent.Restore request, HeldLock lock) throws IOException {
-        var external = cluster.spec().external().orElseThrow();
+        var external = cluster.spec().requireExternal();
         var placed = request.placements().stream().map(Intent.Placement::host).toList();
         var kept = external.hosts().stream().filter(host -> placed.contains(host.name())).toList();
         var known = cluster.knownMembers().members();

@@ -14,6 +14,7 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -61,9 +62,9 @@ public record Nodes(
     ///   hosts, or none is usable
     public static Nodes read(Cluster cluster, Path stateRoot, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
-        var external = cluster.spec().external().orElseThrow();
+        var external = cluster.spec().requireExternal();
         if (!external.restorableOnHosts()) {
-            cluster.requireManaged();
+            cluster.require(Capability.REPLACE_DATA);
         }
         if (external.hosts().isEmpty()) {
             throw wrongHosts(cluster, "the spec lists no hosts");
@@ -88,7 +89,7 @@ public record Nodes(
     private static Nodes inspect(
             Cluster cluster, Path stateRoot, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
-        var external = cluster.spec().external().orElseThrow();
+        var external = cluster.spec().requireExternal();
         var found = new ConcurrentHashMap<HostSpec, EtcdNode>();
         var failures = new ConcurrentSkipListMap<String, OperatorException>();
         ExternalSteps.onAll(

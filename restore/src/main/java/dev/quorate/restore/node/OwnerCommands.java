@@ -59,7 +59,7 @@ record OwnerCommands(Nodes nodes) {
     List<String> afterRestore(
             List<HostSpec> left, List<String> placed, List<KnownMembers.Member> before)
             throws IOException, InterruptedException {
-        var external = nodes.cluster().spec().external().orElseThrow();
+        var external = nodes.cluster().spec().requireExternal();
         var commands = new ArrayList<String>();
         if (apiElsewhere()) {
             commands.add(

@@ -1,10 +1,10 @@
 package dev.quorate.restore.plan;
 
+import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog.Entry;
-import dev.quorate.manager.control.Clock;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -3,7 +3,6 @@ package dev.quorate.restore.verify;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -17,10 +16,7 @@ public interface KeyCount {
 
     /// Returns an implementation that asks the members, with a deadline for the request.
     static KeyCount served(Duration deadline) {
-        return (cluster, members, revision) -> {
-            try (var keyValues = KeyValueClient.of(members, cluster.credentials(), deadline)) {
-                return keyValues.countAt(revision);
-            }
-        };
+        return (cluster, members, revision) ->
+                cluster.etcd().countKeys(members, revision, deadline);
     }
 }

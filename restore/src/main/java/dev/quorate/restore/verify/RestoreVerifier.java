@@ -11,7 +11,6 @@ import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 
@@ -166,8 +165,7 @@ public record RestoreVerifier(
 
     private static EtcdVersion version(Cluster cluster, MemberView member) throws IOException {
         return cluster.spec()
-                .managed()
-                .map(ManagedSpec::version)
+                .desiredVersion()
                 .or(() ->
                         member.answered().flatMap(status -> EtcdVersion.reported(status.version())))
                 .orElse(EtcdVersion.DEFAULT);

@@ -10,7 +10,7 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;

@@ -6,10 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.Deadline;
 import dev.quorate.NoticeListener;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedTarget;
-import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -43,7 +44,10 @@ class ExternalStepsTest {
                         .create("prod", 1, EtcdVersion.DEFAULT, root.resolve("data"));
         var clock = InstantSource.system();
         cluster =
-                new ClusterRegistry(ManagerState.open(root.resolve("home")), clock, new Random(1))
+                new ClusterRegistry(
+                                ManagerState.open(root.resolve("home")),
+                                ClusterConnector.system(clock),
+                                new Random(1))
                         .prepare(spec, "prod/x@40", Optional.empty());
         var options =
                 new ManagedTarget.Options(

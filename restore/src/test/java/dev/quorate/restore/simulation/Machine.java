@@ -2,13 +2,13 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.Failure;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
-import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.Data;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.simulation.TestHostAccess;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.value.MemberId;
@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// The host of a cluster's only member.
-final class Machine implements Host {
+final class Machine implements TestHostAccess {
     private static final long FREE = 1L << 40;
 
     private final World world;

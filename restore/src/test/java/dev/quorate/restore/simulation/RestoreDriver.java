@@ -4,8 +4,9 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.apply.OperationListener;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.control.OperationListener;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -57,7 +58,9 @@ final class RestoreDriver {
         var target = pendingTarget.orElseGet(() -> target(inputs.catalog(), size));
         var plan = plan(inputs.resolver(), target, name);
         pendingTarget = Optional.of(target);
-        var clusters = new ClusterRegistry(runDirectory.stateDirectory(), world, ids);
+        var clusters =
+                new ClusterRegistry(
+                        runDirectory.stateDirectory(), ClusterConnector.system(world), ids);
         var spec = RunDirectory.spec(name);
         clusters.prepare(
                         spec.requireManaged(),

@@ -2,6 +2,7 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -39,7 +40,10 @@ final class RunDirectory implements AutoCloseable {
     /// Creates the template for [#copy].
     static void prepare(Path template) throws IOException {
         var stateDirectory = ManagerState.open(template);
-        new ClusterRegistry(stateDirectory, () -> World.START_TIME, new Random(0))
+        new ClusterRegistry(
+                        stateDirectory,
+                        ClusterConnector.system(() -> World.START_TIME),
+                        new Random(0))
                 .prepare(spec(CLUSTER), "", Optional.empty())
                 .close();
         var cluster = stateDirectory.cluster(CLUSTER).orElseThrow();
@@ -72,11 +76,9 @@ final class RunDirectory implements AutoCloseable {
     Cluster open(String name, Machine machine) throws IOException {
         var cluster = stateDirectory.cluster(name).orElseThrow();
         var _ = cluster.locks();
-        return Cluster.open(
-                stateDirectory,
-                cluster,
-                new Cluster.ClusterPorts(
-                        new ModelEtcd(machine, _ -> {}), machine, new OneByOne(), world));
+        return new ClusterConnector(
+                        _ -> new ModelEtcd(machine, _ -> {}), _ -> machine, new OneByOne(), world)
+                .open(stateDirectory, cluster);
     }
 
     private record OneByOne() implements FanOut {

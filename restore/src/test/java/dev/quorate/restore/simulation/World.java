@@ -1,9 +1,9 @@
 package dev.quorate.restore.simulation;
 
+import dev.quorate.Clock;
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.ObjectKey;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.restore.simulation.Machine.MemberData;
 
 import org.jspecify.annotations.Nullable;

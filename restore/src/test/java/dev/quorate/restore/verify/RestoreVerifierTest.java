@@ -3,13 +3,14 @@ package dev.quorate.restore.verify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotState;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
@@ -177,7 +178,8 @@ class RestoreVerifierTest {
                                                 .toList(),
                                 Set.of())
                         .create("again", members, version, root.resolve("data"));
-        return new ClusterRegistry(stateRoot(), InstantSource.system(), new Random(1))
+        return new ClusterRegistry(
+                        stateRoot(), ClusterConnector.system(InstantSource.system()), new Random(1))
                 .prepare(spec, "dev/x@40", Optional.empty());
     }
 
@@ -220,14 +222,12 @@ class RestoreVerifierTest {
                                         IdentityRecord.State.PLACED,
                                         Instant.EPOCH));
             }
-            return Cluster.open(
-                    stateRoot(),
-                    stateRoot().cluster("again").orElseThrow(),
-                    new Cluster.ClusterPorts(
-                            new Moved(hosts, hashes),
-                            prepared.hosts(),
+            return new ClusterConnector(
+                            _ -> new Moved(hosts, hashes),
+                            _ -> prepared.hosts(),
                             FanOut.threads(1),
-                            Clock.of(InstantSource.system())));
+                            Clock.of(InstantSource.system()))
+                    .open(stateRoot(), stateRoot().cluster("again").orElseThrow());
         }
     }
 

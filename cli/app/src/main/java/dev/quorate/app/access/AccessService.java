@@ -3,22 +3,24 @@ package dev.quorate.app.access;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.access.Credentials.Credential;
 import dev.quorate.app.access.Credentials.Issued;
 import dev.quorate.app.access.Credentials.Kind;
 import dev.quorate.app.status.ServiceStatus;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 
 /// Grants and revokes access to the dashboard and the API, for the owner of the state directory may
 /// do so.
-public record AccessService(AppContext app) {
+public record AccessService(Clusters clusters, Machine machine, InstantSource clock) {
     /// A daemon records its address just after it has become active.
     private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(5);
 
@@ -60,19 +62,19 @@ public record AccessService(AppContext app) {
 
     private Issued issue(Kind kind, Caller caller, Duration lifetime) throws IOException {
         // The lock refuses a user whose files the daemon could not read.
-        try (var _ = app.managerState().lock()) {
+        try (var _ = clusters.managerState().lock()) {
             return credentials().issue(kind, caller.user(), lifetime);
         }
     }
 
     private Credentials credentials() {
-        return new Credentials(app.stateRoot(), app.clock());
+        return new Credentials(clusters.stateRoot(), clock);
     }
 
     private String url() throws IOException, InterruptedException {
-        var root = app.stateRoot();
+        var root = clusters.stateRoot();
         var pid =
-                app.managerState()
+                clusters.managerState()
                         .daemonLocks()
                         .holder(Role.LEADER)
                         .orElseThrow(() ->
@@ -89,7 +91,7 @@ public record AccessService(AppContext app) {
         if (address.url().isEmpty()) {
             throw unavailable(
                     address.problem(),
-                    (app.machine().container()
+                    (machine.container()
                                     ? "restart `daemon run`"
                                     : "quorate daemon install --listen 127.0.0.1:7381  # or restart"
                                             + " `daemon run`")

@@ -1,16 +1,18 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.app.restore.RestoreService;
-import dev.quorate.app.status.BackupStatus;
+import dev.quorate.app.status.FactReader;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +27,9 @@ import java.util.function.Function;
 public final class ActivityService {
     private static final int BUCKETS_MAX = 2000;
 
-    private final AppContext app;
+    private final Clusters clusters;
+    private final Repositories repositories;
+    private final InstantSource clock;
     private final Function<BackupScope, RestoreService> restores;
     private final AgeIdentities identities;
     private final Map<String, KeyAnalyzer> analyzers = new ConcurrentHashMap<>();
@@ -36,11 +40,15 @@ public final class ActivityService {
 
     /// @param identities decrypt backups for key sizes and deleted prefixes
     public ActivityService(
-            AppContext app,
+            Clusters clusters,
+            Repositories repositories,
+            InstantSource clock,
             Function<BackupScope, RestoreService> restores,
             AgeIdentities identities) {
         this.restores = restores;
-        this.app = app;
+        this.clusters = clusters;
+        this.repositories = repositories;
+        this.clock = clock;
         this.identities = identities;
     }
 
@@ -49,7 +57,7 @@ public final class ActivityService {
     /// @param bucketsMax limits the number of buckets, which are at least a minute long
     public ActivitySeries series(String cluster, Instant from, Instant to, int bucketsMax)
             throws IOException {
-        try (var opened = app.open(cluster)) {
+        try (var opened = clusters.open(cluster)) {
             return ActivitySeries.read(
                     MinuteFile.of(opened.state()),
                     from,
@@ -60,17 +68,17 @@ public final class ActivityService {
 
     /// Returns the snapshot results of the last 30 days, oldest first.
     public List<BackupDay> backupDays(String cluster) throws IOException {
-        try (var opened = app.open(cluster)) {
-            return BackupResults.read(opened.state()).daysUntil(app.clock().instant());
+        try (var opened = clusters.open(cluster)) {
+            return BackupResults.read(opened.state()).daysUntil(clock.instant());
         }
     }
 
     public BackupTimeline timeline(String cluster) throws IOException {
-        try (var opened = app.open(cluster)) {
+        try (var opened = clusters.open(cluster)) {
             var drills = BackupResults.read(opened.state()).drills();
             var listing = StoreListing.file(opened.state()).readIfValid();
             return listing.isPresent()
-                    ? listing.get().timeline(BackupStatus.of(opened, app.clock()), drills)
+                    ? listing.get().timeline(FactReader.backups(opened), drills)
                     : new BackupTimeline(
                             Optional.empty(), List.of(), List.of(), List.of(), List.of(), drills);
         }
@@ -79,11 +87,12 @@ public final class ActivityService {
     /// Returns what is known now, and starts analyzing the newest snapshot if that has not been
     /// done.
     public KeyUsage keys(String cluster) throws IOException {
-        try (var opened = app.open(cluster)) {
+        try (var opened = clusters.open(cluster)) {
             return analyzers
                     .computeIfAbsent(
-                            opened.record().uid(), _ -> new KeyAnalyzer(app, identities, downloads))
-                    .usage(opened.state(), BackupStatus.of(opened, app.clock()));
+                            opened.record().uid(),
+                            _ -> new KeyAnalyzer(repositories, clock, identities, downloads))
+                    .usage(opened.state(), FactReader.backups(opened));
         }
     }
 
@@ -113,7 +122,8 @@ public final class ActivityService {
                     "quorate restore plan -c %s --latest  # or try again shortly"
                             .formatted(cluster));
         }
-        try (var scope = BackupScope.openConfigured(app.managerState(), app.open(cluster))) {
+        try (var scope =
+                BackupScope.openConfigured(repositories.stores(), clusters.open(cluster))) {
             return planning.with(
                     new RestoreAdvisor(restores.apply(scope.withIdentities(identities))));
         } finally {

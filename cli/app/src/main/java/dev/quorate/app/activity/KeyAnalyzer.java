@@ -1,14 +1,13 @@
 package dev.quorate.app.activity;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.activity.KeyUsage.Notice;
 import dev.quorate.app.activity.KeyUsage.Size;
 import dev.quorate.app.backup.BackupContents;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.status.BackupStatus;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.status.RepositorySummary.Newest;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -16,6 +15,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,7 +30,8 @@ final class KeyAnalyzer {
     private static final int LARGEST_KEYS = 10;
     private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
 
-    private final AppContext app;
+    private final Repositories repositories;
+    private final InstantSource clock;
     private final AgeIdentities identities;
     private final Semaphore downloads;
 
@@ -43,8 +44,13 @@ final class KeyAnalyzer {
     private record Analysis(KeyUsage.Snapshot snapshot, Map<String, Size> sizes) {}
 
     /// @param downloads shared by all clusters, because each download needs scratch space
-    KeyAnalyzer(AppContext app, AgeIdentities identities, Semaphore downloads) {
-        this.app = app;
+    KeyAnalyzer(
+            Repositories repositories,
+            InstantSource clock,
+            AgeIdentities identities,
+            Semaphore downloads) {
+        this.repositories = repositories;
+        this.clock = clock;
         this.identities = identities;
         this.downloads = downloads;
     }
@@ -104,9 +110,8 @@ final class KeyAnalyzer {
         var show = "quorate backup show %s -c %s".formatted(newest.id(), name);
         downloads.acquireUninterruptibly();
         try (var scope =
-                BackupScope.openForReading(app, name, Optional.empty())
-                        .withIdentities(identities)) {
-            var backups = new BackupService(app.clock(), scope);
+                repositories.openForReading(name, Optional.empty()).withIdentities(identities)) {
+            var backups = new BackupService(clock, scope);
             var contents =
                     backups.contents(
                             backups.find(newest.id()), 0, LARGEST_KEYS, ProgressListener.NONE);
@@ -120,7 +125,7 @@ final class KeyAnalyzer {
         } catch (IOException | InterruptedException | RuntimeException | Error e) {
             finish(
                     Optional.empty(),
-                    app.clock().instant().plus(RETRY_DELAY),
+                    clock.instant().plus(RETRY_DELAY),
                     new Notice(
                             "Cannot analyze snapshot %s: %s."
                                     .formatted(

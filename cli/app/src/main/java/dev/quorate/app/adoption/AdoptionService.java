@@ -6,17 +6,15 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupInfo;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.ControlPlaneBackup;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.SpecLoader;
-import dev.quorate.app.host.ExternalBinaries;
-import dev.quorate.app.host.ServerCheck;
-import dev.quorate.app.host.Servers;
+import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -24,10 +22,10 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
-import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
@@ -35,6 +33,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -54,6 +53,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -64,7 +64,12 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /// Starts, changes and stops the protection of external clusters. It never writes to etcd.
-public record AdoptionService(AppContext app) {
+public record AdoptionService(
+        Clusters clusters,
+        SpecLoader loader,
+        Repositories repositories,
+        ClusterBinaries binaries,
+        InstantSource clock) {
     private static final String NOT_REGISTERED = "Nothing was registered.";
     private static final ObjectKey ACCESS_CHECK = new ObjectKey("quorate-access-check.txt");
 
@@ -143,7 +148,7 @@ public record AdoptionService(AppContext app) {
         var key = SigningKey.loadGiven(keyFile);
         var specs = new LinkedHashMap<String, ClusterSpec>();
         for (var file : files) {
-            var spec = new SpecLoader(app, progress).readAny(file);
+            var spec = loader.readAny(file, progress);
             if (spec.external().isEmpty() || spec.backup().store().isEmpty()) {
                 throw ErrorCode.SPEC_NOT_APPLICABLE
                         .error(
@@ -162,7 +167,7 @@ public record AdoptionService(AppContext app) {
         var registered = new ArrayList<Registered>();
         for (var spec : specs.values()) {
             if (!dryRun) {
-                try (var cluster = app.clusters().register(spec, key)) {
+                try (var cluster = clusters.registry().register(spec, key)) {
                     record(cluster, "adopt", "registered from a spec file", caller);
                 }
             }
@@ -177,7 +182,7 @@ public record AdoptionService(AppContext app) {
 
     /// Returns the file in which a password from the environment is saved.
     public Path passwordFile(String name) throws IOException {
-        return app.managerState().clusterDirectory(name).passwordFile();
+        return clusters.managerState().clusterDirectory(name).passwordFile();
     }
 
     /// Returns the spec for command-line options, with the default schedules and retention. If
@@ -189,7 +194,7 @@ public record AdoptionService(AppContext app) {
             List<String> recipients)
             throws IOException {
         var policies =
-                app.clusters()
+                clusters.registry()
                         .adoptedSpec(name)
                         .filter(_ -> !external.hosts().isEmpty())
                         .orElseGet(SpecReader::defaults)
@@ -209,28 +214,28 @@ public record AdoptionService(AppContext app) {
             List<String> trust,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var clusters = app.clusters();
+        var registry = clusters.registry();
         var takeover =
                 trust.isEmpty()
                         ? Optional.<Takeover>empty()
                         : checkStore(requested, trust, false, progress);
         // When a takeover is repeated, the inherited settings are already in the state directory.
-        var current = clusters.adoptedSpec(requested.name());
+        var current = registry.adoptedSpec(requested.name());
         var spec =
                 takeover.map(Takeover::spec)
                         .orElse(current.filter(_ -> !trust.isEmpty()))
                         .map(earlier -> Takeover.inherit(requested, earlier.backup()))
-                        .orElse(clusters.withDefaultStore(requested));
+                        .orElse(registry.withDefaultStore(requested));
         takeover.ifPresent(found -> found.requireEncryption(spec));
         if (takeover.isEmpty()
                 || current.filter(own -> own.backup().store().equals(spec.backup().store()))
                         .isEmpty()) {
-            clusters.requireAdoptable(spec);
+            registry.requireAdoptable(spec);
         }
-        clusters.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
+        registry.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
-            etcd = connect(spec.external().orElseThrow(), secrets);
+            etcd = connect(spec.requireExternal(), secrets);
         }
         if (trust.isEmpty()) {
             checkStore(spec, trust, false, progress);
@@ -242,7 +247,7 @@ public record AdoptionService(AppContext app) {
                                 .formatted(
                                         found.spec().isPresent() ? "their earlier" : "the default",
                                         found.earlier().fingerprint())));
-        app.managerState().sharing().warning(spec).ifPresent(warnings::add);
+        clusters.managerState().sharing().warning(spec).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
         var encrypted = !spec.backup().recipients().isEmpty();
         if (!encrypted) {
@@ -251,7 +256,7 @@ public record AdoptionService(AppContext app) {
                             + " --recipient or backup.encryption with a key from age-keygen");
         }
         if (store(spec) instanceof StoreAddress.Directory(var path)
-                && path.startsWith(app.stateRoot())) {
+                && path.startsWith(clusters.stateRoot())) {
             warnings.add(
                     "backups are stored in the state directory and are lost with this machine; use"
                             + " --store or backup.store");
@@ -279,7 +284,7 @@ public record AdoptionService(AppContext app) {
         UnaryOperator<Path> staged = file -> temporary.getOrDefault(file, file);
         try {
             for (var secret : secrets.entrySet()) {
-                var file = ScratchDirectory.at(app.managerState().scratch()).newFile();
+                var file = ScratchDirectory.at(clusters.managerState().scratch()).newFile();
                 temporary.put(secret.getKey(), file);
                 DurableFiles.replaceWithoutSync(
                         file, secret.getValue().getBytes(StandardCharsets.UTF_8));
@@ -287,8 +292,8 @@ public record AdoptionService(AppContext app) {
             var connection = connection(spec).withFiles(staged);
             return KeyspaceCheck.run(
                     connection,
-                    ConnectionCheck.run(connection, app.clock()),
-                    ScratchDirectory.at(app.managerState().scratch()));
+                    ConnectionCheck.run(connection, clock),
+                    ScratchDirectory.at(clusters.managerState().scratch()));
         } catch (OperatorException failed) {
             var problem = failed.problem();
             for (var file : temporary.entrySet()) {
@@ -303,7 +308,9 @@ public record AdoptionService(AppContext app) {
     }
 
     private StoreAddress store(ClusterSpec spec) throws IOException {
-        return spec.backup().store().orElse(new StoreAddress.Directory(app.managerState().store()));
+        return spec.backup()
+                .store()
+                .orElse(new StoreAddress.Directory(clusters.managerState().store()));
     }
 
     /// @param write whether to also create and delete an object
@@ -315,20 +322,18 @@ public record AdoptionService(AppContext app) {
             return Optional.empty();
         }
         var address = store(spec);
-        var before = app.clusters().adoptedBefore(spec.name());
+        var before = clusters.registry().adoptedBefore(spec.name());
         var key =
                 before.isPresent()
-                        ? ClusterPki.open(app.managerState().clusterDirectory(spec.name()).pki())
+                        ? ClusterPki.open(
+                                        clusters.managerState().clusterDirectory(spec.name()).pki())
                                 .signer()
                         : SigningKey.create();
         var assigned =
                 address instanceof StoreAddress.Directory(var path)
-                        && app.managerState().isAssignedStore(path);
+                        && clusters.managerState().isAssignedStore(path);
         try (var _ = progress.task("Checking the backup store");
-                var store =
-                        assigned
-                                ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
-                                : Stores.open(address)) {
+                var store = openStore(address, assigned)) {
             var repository = BackupRepository.open(store, spec.name());
             var trusted = trust.isEmpty() ? null : Takeover.trusted(repository, trust);
             var takeover = Optional.<Takeover>empty();
@@ -344,7 +349,7 @@ public record AdoptionService(AppContext app) {
                                 Takeover.of(
                                         repository,
                                         trusted,
-                                        new SpecReader(app.managerState().store())));
+                                        new SpecReader(clusters.managerState().store())));
             }
             if (write) {
                 store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);
@@ -377,14 +382,14 @@ public record AdoptionService(AppContext app) {
             throws IOException, InterruptedException {
         var spec = plan.spec();
         var takeover = checkStore(spec, plan.trust(), true, progress);
-        if (takeover.isPresent() && app.clusters().adoptedSpec(spec.name()).isPresent()) {
-            try (var replaced = app.clusters().open(spec.name())) {
+        if (takeover.isPresent() && clusters.registry().adoptedSpec(spec.name()).isPresent()) {
+            try (var replaced = clusters.registry().open(spec.name())) {
                 var _ = forget(replaced, Duration.ZERO, caller);
             }
         }
         var lineage = takeover.flatMap(Takeover::lineage);
         try (var cluster =
-                app.clusters()
+                clusters.registry()
                         .adopt(
                                 spec,
                                 plan.secrets(),
@@ -397,9 +402,10 @@ public record AdoptionService(AppContext app) {
                         "Created the signing key "
                                 + cluster.pki().signer().verifyingKey().fingerprint());
             }
-            new ExternalBinaries(app, cluster)
-                    .copyIfMissing(
-                            EtcdVersion.reported(plan.summary().version()).orElseThrow(), progress);
+            binaries.copyIfMissing(
+                    cluster,
+                    EtcdVersion.reported(plan.summary().version()).orElseThrow(),
+                    progress);
             if (lineage.isPresent()) {
                 // The first backup then reports it if etcd no longer has this history.
                 var _ =
@@ -413,10 +419,9 @@ public record AdoptionService(AppContext app) {
                                 caller.user());
             }
         }
-        try (var scope = BackupScope.openForWriting(app, spec.name(), Optional.empty())) {
+        try (var scope = repositories.openForWriting(spec.name(), Optional.empty())) {
             var created =
-                    new BackupService(app.clock(), scope)
-                            .create(caller, BACKUP_LOCK_TIMEOUT, progress);
+                    new BackupService(clock, scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
             created.warnings().forEach(progress::warning);
             created.caveats().forEach(progress::warning);
             var key = scope.trustedKey().orElseThrow();
@@ -447,20 +452,19 @@ public record AdoptionService(AppContext app) {
     /// @param file null for the stored spec
     public ClusterSpec planChange(Cluster cluster, @Nullable Path file, ProgressListener progress)
             throws IOException, InterruptedException {
-        AppContext.requireNotDestroyed(cluster);
+        Clusters.requireNotDestroyed(cluster);
         if (file == null) {
-            cluster.requireManaged();
+            cluster.require(Capability.PROVISION);
             return cluster.spec();
         }
         var current = cluster.spec();
-        var desired = new SpecLoader(app, progress).readChange(file, cluster);
+        var desired = loader.readChange(file, cluster, progress);
         try {
-            new ServerCheck(app, new Servers(desired, file)).requireLogins(current, progress);
+            loader.requireLogins(desired, file, current, progress);
             // Hosts can be added while etcd is down, which is when a restore needs them.
-            if (!desired.external()
-                    .map(AdoptionService::connection)
-                    .equals(current.external().map(AdoptionService::connection))) {
-                ConnectionCheck.run(desired.external().orElseThrow(), app.clock())
+            if (!connection(desired.requireExternal())
+                    .equals(connection(current.requireExternal()))) {
+                ConnectionCheck.run(desired.requireExternal(), clock)
                         .warnings()
                         .forEach(progress::warning);
             }
@@ -493,7 +497,7 @@ public record AdoptionService(AppContext app) {
     ///
     /// @throws OperatorException [Failure#REFUSED] if the cluster is managed
     public boolean isProtected(Cluster cluster) throws IOException {
-        if (!cluster.isExternal()) {
+        if (cluster.can(Capability.PROVISION)) {
             throw ErrorCode.NOT_APPLICABLE.error(
                     "cannot forget cluster \"%s\": Quorate manages its members and certificates"
                             .formatted(cluster.name()),
@@ -526,7 +530,7 @@ public record AdoptionService(AppContext app) {
         if (record.state() != State.RESTORING) {
             return record.in(State.DESTROYED);
         }
-        if (cluster.observe(AppContext.PROBE_TIMEOUT).voters().stream()
+        if (cluster.observe(Cluster.PROBE_TIMEOUT).voters().stream()
                 .noneMatch(MemberView::healthy)) {
             IncompleteLifecycle.requireNotRestoring(record);
         }
@@ -536,10 +540,10 @@ public record AdoptionService(AppContext app) {
                 record.uid(),
                 Incarnations.after(
                         record.incarnation(),
-                        app.clusters().incarnation(record.name()),
-                        app.clock().instant()),
+                        clusters.registry().incarnation(record.name()),
+                        clock.instant()),
                 // The marks that the abandoned restore left on the nodes no longer count.
-                app.clock().instant(),
+                clock.instant(),
                 State.DESTROYED,
                 "",
                 true);
@@ -547,7 +551,13 @@ public record AdoptionService(AppContext app) {
 
     private void record(Cluster cluster, String kind, String command, Caller caller)
             throws IOException {
-        cluster.state()
-                .append(ClusterEvent.of(app.clock().instant(), kind, command, caller.user()));
+        cluster.state().append(ClusterEvent.of(clock.instant(), kind, command, caller.user()));
+    }
+
+    private BackupStore openStore(StoreAddress address, boolean create) throws IOException {
+        if (create) {
+            Stores.createDirectory(address);
+        }
+        return repositories.stores().open(address);
     }
 }

@@ -4,11 +4,12 @@ import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.EtcdDiscovery.Found;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.SshConnection;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.HostSpec;
@@ -38,7 +39,7 @@ public final class NodeDiscovery {
     private static final Pattern CERTIFICATE =
             Pattern.compile("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----");
 
-    private final AppContext app;
+    private final Clusters clusters;
     private final String cluster;
     private final StoredClusterState state;
     private final Optional<ExternalSpec> adopted;
@@ -75,11 +76,11 @@ public final class NodeDiscovery {
         }
     }
 
-    public NodeDiscovery(AppContext app, String cluster) throws IOException {
-        this.app = app;
+    public NodeDiscovery(Clusters clusters, String cluster) throws IOException {
+        this.clusters = clusters;
         this.cluster = cluster;
-        this.state = app.managerState().clusterDirectory(cluster);
-        this.adopted = app.clusters().adoptedSpec(cluster).flatMap(spec -> spec.external());
+        this.state = clusters.managerState().clusterDirectory(cluster);
+        this.adopted = clusters.registry().adoptedSpec(cluster).map(ClusterSpec::requireExternal);
     }
 
     /// Returns the settings for all nodes, or empty if there are none. For an adopted cluster, only
@@ -129,7 +130,7 @@ public final class NodeDiscovery {
                 new SshFiles(
                         new SshConnection(
                                 ExternalSpec.host(name, given.host(), target),
-                                app.sshRoot(),
+                                clusters.sshRoot(),
                                 trustOption));
         var found = new EtcdDiscovery(Path.of("/"), files, given.host()).discover();
         if (found.advertised().isEmpty()) {

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -68,7 +69,10 @@ record Takeover(
                                 instanceof SpecResult.Valid(var valid)
                         ? Optional.of(valid)
                         : Optional.<ClusterSpec>empty();
-        if (spec.filter(old -> old.external().isEmpty() && !old.backup().escrow().isEmpty())
+        if (spec.filter(
+                        old ->
+                                old.can(Capability.ISSUE_CERTIFICATES)
+                                        && !old.backup().escrow().isEmpty())
                 .isPresent()) {
             throw refused(
                     ErrorCode.NOT_APPLICABLE,

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.archiver.ArchiveSettings;
+import dev.quorate.backup.archiver.Archiver;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.archiver.ClusterArchiver;
 import dev.quorate.backup.archiver.ClusterArchiver.Context;
@@ -44,6 +45,11 @@ public record ArchivingService(
         /// Archives until [#stop] is called.
         public void run() throws IOException, InterruptedException {
             archiver.archiver().run();
+        }
+
+        /// Returns the archiver for a caller that runs its parts without threads.
+        public Archiver archiver() {
+            return archiver.archiver();
         }
 
         public void stop() {
@@ -87,7 +93,7 @@ public record ArchivingService(
         automation.watch(state).check();
         // Without the library, each attempt would look healthy until its first segment.
         var _ = CompressionLibrary.load();
-        var store = ClusterStore.open(automation.directory(), cluster);
+        var store = ClusterStore.open(automation.stores(), cluster);
         var opened = false;
         try {
             var place =
@@ -128,7 +134,7 @@ public record ArchivingService(
             return;
         }
         var uploaded = 0;
-        try (var store = ClusterStore.open(automation.directory(), cluster)) {
+        try (var store = ClusterStore.open(automation.stores(), cluster)) {
             if (retired() && !ownsRepository(cluster, store)) {
                 return;
             }

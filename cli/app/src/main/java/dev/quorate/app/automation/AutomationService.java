@@ -1,9 +1,9 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.BackupResultRecorder;
 import dev.quorate.app.backup.ClusterStore;
@@ -11,16 +11,19 @@ import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
-import dev.quorate.app.status.BackupStatus;
-import dev.quorate.app.status.DataComparison;
+import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -32,7 +35,6 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -47,9 +49,14 @@ public record AutomationService(
         ManagerState directory,
         Function<String, ClusterReconciler.Supervisor> watches,
         Jobs jobs,
-        InstantSource clock) {
+        ClusterConnector connector,
+        StoreOpener stores) {
     private static final Logger LOG = LoggerFactory.getLogger(AutomationService.class);
     private static final Duration COMPARISON_INTERVAL = Duration.ofHours(1);
+
+    public Clock clock() {
+        return connector.clock();
+    }
 
     public ClusterReconciler.Supervisor watch(StoredClusterState state) {
         return watches.apply(state.name());
@@ -93,7 +100,7 @@ public record AutomationService(
 
     /// Opens a cluster. The caller closes it.
     public Cluster open(StoredClusterState state) throws IOException {
-        return Cluster.open(directory, state, clock);
+        return connector.open(directory, state);
     }
 
     /// Starts monitoring a cluster and, if it is managed, repairing it. The caller closes the
@@ -104,18 +111,15 @@ public record AutomationService(
             ClusterReconciler.Binaries binaries)
             throws IOException {
         var cluster = open(state);
-        var supervisor = new ClusterWatch(watch(state), clock, cluster, listener);
+        var supervisor = new ClusterWatch(watch(state), cluster, listener);
         return new ReconcileSession(
-                cluster.isExternal()
-                        ? new ExternalMonitor(directory, cluster, supervisor, clock)
-                        : ClusterReconciler.create(cluster.context(), supervisor, binaries));
+                cluster.can(Capability.CHANGE_MEMBERS)
+                        ? ClusterReconciler.create(cluster.context(), supervisor, binaries)
+                        : new ExternalMonitor(cluster, supervisor));
     }
 
     private record ClusterWatch(
-            ClusterReconciler.Supervisor daemon,
-            InstantSource clock,
-            Cluster cluster,
-            ReconcileListener listener)
+            ClusterReconciler.Supervisor daemon, Cluster cluster, ReconcileListener listener)
             implements ClusterReconciler.Supervisor {
         @Override
         public void check() throws IOException {
@@ -134,7 +138,7 @@ public record AutomationService(
 
         @Override
         public String recoveryPoint() throws IOException {
-            return BackupStatus.of(cluster, clock).restorable();
+            return FactReader.backups(cluster).restorable();
         }
     }
 
@@ -143,10 +147,10 @@ public record AutomationService(
     public void renewCertificates(StoredClusterState state) throws InterruptedException {
         try (var cluster = open(state)) {
             if (cluster.record().state() == State.ACTIVE
-                    && !cluster.isExternal()
+                    && cluster.can(Capability.ISSUE_CERTIFICATES)
                     && state.suspensions().pause().isEmpty()) {
                 watch(state).check();
-                new AutomaticRenewal(clock).renew(cluster);
+                new AutomaticRenewal(clock()).renew(cluster);
             }
         } catch (OperatorException e) {
             if (e.failure() != Failure.BUSY && stateAvailable()) {
@@ -168,13 +172,13 @@ public record AutomationService(
     public void updateEscrow(StoredClusterState state) throws InterruptedException {
         try {
             if (stateAvailable() && !watch(state).stopping()) {
-                // The reconciler does this for a managed cluster.
-                if (state.record().external() && state.record().state() == State.RESTORING) {
+
+                if (state.record().state() == State.RESTORING) {
                     try (var cluster = open(state)) {
-                        IncompleteLifecycle.catchUp(cluster, directory.root(), System.getenv());
+                        IncompleteLifecycle.catchUp(cluster, System.getenv());
                     }
                 }
-                new EscrowService(directory, clock)
+                new EscrowService(directory, connector, stores)
                         .retry(state)
                         .ifPresent(problem ->
                                 LOG.atWarn()
@@ -194,9 +198,9 @@ public record AutomationService(
                     && state.record().state() == State.ACTIVE
                     && ControlPlaneBackup.enabled(directory.spec(state))) {
                 try (var cluster = open(state);
-                        var store = ClusterStore.open(directory, cluster)) {
+                        var store = ClusterStore.open(stores, cluster)) {
                     for (var problem :
-                            ControlPlaneBackup.save(cluster, store.repository(), true, clock)) {
+                            ControlPlaneBackup.save(cluster, store.repository(), true, clock())) {
                         LOG.atWarn().addKeyValue("cluster", state.name()).log("{}", problem);
                     }
                 }
@@ -213,7 +217,7 @@ public record AutomationService(
     public void pruneJournal(StoredClusterState state) {
         try {
             if (state.store().shared() && stateAvailable()) {
-                JournalPruner.prune(state, clock.instant());
+                JournalPruner.prune(state, clock().instant());
             }
         } catch (OperatorException | IOException e) {
             var busy = e instanceof OperatorException refused && refused.failure() == Failure.BUSY;
@@ -226,13 +230,13 @@ public record AutomationService(
     /// Checks that the backup store is readable and that the repository belongs to this cluster.
     public StoreProbeResult probeStore(StoredClusterState state) {
         try (var cluster = open(state);
-                var store = ClusterStore.open(directory, cluster)) {
+                var store = ClusterStore.open(stores, cluster)) {
             store.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             // The store compares with the system's clock, and the daemon may have been given
             // another.
             var offset =
-                    Duration.between(Instant.now(), clock.instant())
+                    Duration.between(Instant.now(), clock().instant())
                             .truncatedTo(ChronoUnit.SECONDS);
             return new StoreProbeResult(
                     Optional.empty(), store.store().clockAhead().map(offset::plus));
@@ -253,14 +257,14 @@ public record AutomationService(
     /// hour.
     public void checkInventory(StoredClusterState state) throws InterruptedException {
         try (var cluster = open(state);
-                var store = ClusterStore.open(directory, cluster)) {
+                var store = ClusterStore.open(stores, cluster)) {
             var last =
                     StoreInventory.read(state)
                             .filter(each -> each.store().equals(store.address().identity()));
             // A new pod must list its backups even while etcd is down.
             if (last.isEmpty()
-                    ? cluster.isExternal()
-                    : Duration.between(last.get().at(), clock.instant()).abs().toHours() > 0
+                    ? !cluster.can(Capability.PROVISION)
+                    : Duration.between(last.get().at(), clock().instant()).abs().toHours() > 0
                             || (last.get().loss().isEmpty()
                                     && last.get().newestChanged(store.store()))) {
                 jobs.scan(cluster);
@@ -279,7 +283,7 @@ public record AutomationService(
                         jobs.scan(cluster);
                     }
                 },
-                clock);
+                clock());
     }
 
     /// Rotates the logs of all members. Otherwise etcd's warnings about a slow disk would
@@ -305,7 +309,7 @@ public record AutomationService(
             var recent =
                     file.readIfValid()
                             .filter(last ->
-                                    Duration.between(last.at(), clock.instant())
+                                    Duration.between(last.at(), clock().instant())
                                                     .abs()
                                                     .compareTo(COMPARISON_INTERVAL)
                                             < 0);
@@ -315,9 +319,9 @@ public record AutomationService(
                 return;
             }
             var result =
-                    new DataComparer(cluster.etcd(), cluster.isExternal())
+                    new DataComparer(cluster.etcd(), !cluster.can(Capability.PROVISION))
                             .compare(
-                                    cluster.observe(AppContext.PROBE_TIMEOUT),
+                                    cluster.observe(Cluster.PROBE_TIMEOUT),
                                     file.readIfValid()
                                             .map(DataComparison::differing)
                                             .orElse(List.of()));

@@ -10,7 +10,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
 import dev.quorate.app.automation.RemoteProbes.Result;
 import dev.quorate.app.status.ActiveConditions;
-import dev.quorate.app.status.Condition.Type;
+import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -53,14 +53,14 @@ public final class ClusterAssignment {
     private static final Duration UNFIT_TAKE_DELAY = Duration.ofSeconds(6);
 
     /// The conditions that may be caused by the machine of a cluster's daemon.
-    private static final Set<Type> FAILURES =
+    private static final Set<Reason> FAILURES =
             Set.of(
-                    Type.NOT_MONITORED,
-                    Type.UNREACHABLE,
-                    Type.QUORUM_LOST,
-                    Type.SSH_UNREACHABLE,
-                    Type.STORE_UNREACHABLE,
-                    Type.ARCHIVE_FAILING);
+                    Reason.NOT_MONITORED,
+                    Reason.UNREACHABLE,
+                    Reason.QUORUM_LOST,
+                    Reason.SSH_UNREACHABLE,
+                    Reason.STORE_UNREACHABLE,
+                    Reason.ARCHIVE_FAILING);
 
     /// A condition outlasts its cause by some seconds.
     private static final Duration FAILURE_DELAY = Duration.ofSeconds(15);
@@ -179,7 +179,7 @@ public final class ClusterAssignment {
 
     private static boolean reportsFailure(StoredClusterState state) throws IOException {
         return ActiveConditions.read(state).stream()
-                .anyMatch(each -> FAILURES.contains(each.type()));
+                .anyMatch(each -> FAILURES.contains(each.reason()));
     }
 
     private void balance(List<StoredClusterState> clusters) throws IOException {

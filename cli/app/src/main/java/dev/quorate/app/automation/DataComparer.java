@@ -1,6 +1,6 @@
 package dev.quorate.app.automation;
 
-import dev.quorate.app.status.DataComparison;
+import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
@@ -20,7 +20,7 @@ import java.util.Optional;
 /// HashKV blocks writes on a member while it runs, and on the leader it blocks all writes. The
 /// leader is therefore hashed only if the followers disagree, or if the cluster is managed and its
 /// database is small.
-record DataComparer(Etcd etcd, boolean external) {
+record DataComparer(Etcd etcd, boolean sparesLeader) {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /// Hashing this much takes about 0.2s.
@@ -46,7 +46,7 @@ record DataComparer(Etcd etcd, boolean external) {
         }
         var leader = view.leader().get();
         var small =
-                !external
+                !sparesLeader
                         && answers.stream()
                                 .allMatch(status -> status.dbSizeInUse() <= LEADER_BYTES_MAX);
         if (voters.size() < (small ? 2 : 3)) {

@@ -1,19 +1,21 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.ProcessorTime;
 import dev.quorate.Stopwatch;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.LiveStatus.Probe;
+import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.backup.status.LatestBackup;
-import dev.quorate.manager.control.CertificateValidity;
-import dev.quorate.manager.control.Cluster;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -35,7 +37,8 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
 
     private final Semaphore running = new Semaphore(CONCURRENCY, true);
     private final ManagerState directory;
-    private final InstantSource clock;
+    private final ClusterConnector connector;
+    private final StoreOpener opener;
     private final Map<String, Result> results = new ConcurrentHashMap<>();
     private final Set<String> inProgress = ConcurrentHashMap.newKeySet();
     private final Map<String, StoreProbe> stores = new ConcurrentHashMap<>();
@@ -45,9 +48,10 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
     /// @param problem why this machine cannot use the cluster
     public record Result(Optional<Probe> probe, Optional<String> problem, Stopwatch age) {}
 
-    public RemoteProbes(ManagerState directory, InstantSource clock) {
+    public RemoteProbes(ManagerState directory, ClusterConnector connector, StoreOpener opener) {
         this.directory = directory;
-        this.clock = clock;
+        this.connector = connector;
+        this.opener = opener;
     }
 
     /// Returns the last result without waiting, and starts a probe if the result is too old.
@@ -70,13 +74,11 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
 
     @Override
     public Optional<Boolean> fit(StoredClusterState state, Duration maxAge) throws IOException {
-        var external = state.record().external();
+
         var members =
                 recent(state.name(), maxAge)
                         .map(result ->
-                                result.probe()
-                                        .filter(probe -> usable(probe.view(), external))
-                                        .isPresent());
+                                result.probe().filter(probe -> usable(probe.view())).isPresent());
         if (!members.orElse(false)) {
             return members;
         }
@@ -97,18 +99,17 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
     /// Requires the cluster's own backups, because a file system that is not mounted looks like an
     /// empty store.
     private boolean seesBackups(StoredClusterState state) throws IOException {
-        try (var cluster = Cluster.open(directory, state, clock);
-                var store = ClusterStore.open(directory, cluster)) {
+        try (var cluster = connector.open(directory, state);
+                var store = ClusterStore.open(opener, cluster)) {
             return ArchivingService.ownsRepository(cluster, store)
                     || LatestBackup.read(state).isEmpty();
         }
     }
 
-    private static boolean usable(ClusterView view, boolean external) {
+    private static boolean usable(ClusterView view) {
         return view.quorum().held()
-                && (external
-                        || view.hosts().stream()
-                                .allMatch(host -> host.reachable() || host.answered().isEmpty()));
+                && view.hosts().stream()
+                        .allMatch(host -> host.reachable() || host.answered().isEmpty());
     }
 
     private void refresh(String name) {
@@ -127,11 +128,11 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
     /// A member responds only if the credential files are readable.
     private Result probe(String name) throws IOException, InterruptedException {
         running.acquire();
-        try (var cluster = Cluster.open(directory, directory.clusterDirectory(name), clock)) {
+        try (var cluster = connector.open(directory, directory.clusterDirectory(name))) {
             var view = cluster.observeForStatus(TIMEOUT);
             var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
             return new Result(
-                    Optional.of(new Probe(view, certificates)),
+                    Optional.of(new Probe(view, certificates, checks(view))),
                     view.answers().isEmpty()
                             ? Optional.of("no member is responding" + view.endpointProblem())
                             : Optional.empty(),
@@ -139,5 +140,10 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
         } finally {
             running.release();
         }
+    }
+
+    private static ClusterFacts.Checks checks(ClusterView view) {
+        return new ClusterFacts.Checks(
+                view.quorumInDoubt() && ProcessorTime.SYSTEM.starved(), Optional.empty());
     }
 }

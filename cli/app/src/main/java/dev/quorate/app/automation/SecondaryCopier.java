@@ -92,7 +92,7 @@ public final class SecondaryCopier {
         var start = automation.clock().instant();
         var status = SecondaryStatus.read(state, to);
         try (var cluster = automation.open(state);
-                var scope = BackupScope.openConfigured(automation.directory(), cluster)) {
+                var scope = BackupScope.openConfigured(automation.stores(), cluster)) {
             var copied =
                     new CopyService(scope, automation.clock())
                             .copy(to, rejected, this::gate, ProgressListener.NONE);
@@ -127,7 +127,7 @@ public final class SecondaryCopier {
         if (!prune && !cleanupDue.expired()) {
             return;
         }
-        try (var store = ClusterStore.open(automation.directory(), cluster, Optional.of(address))) {
+        try (var store = ClusterStore.open(automation.stores(), cluster, Optional.of(address))) {
             if (prune) {
                 var pruner =
                         new Pruner(

@@ -1,7 +1,7 @@
 package dev.quorate.app.automation;
 
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Conditions;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.rules.StoreRules;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -29,8 +29,8 @@ public record StoreProbeResult(
     /// Returns the condition that this result raises, if any.
     public Optional<Condition> condition(String cluster) {
         if (problem.isPresent()) {
-            return Optional.of(Conditions.store(cluster, problem.get(), remedy));
+            return Optional.of(StoreRules.unreachable(cluster, problem.get(), remedy));
         }
-        return clockAhead.flatMap(Conditions::clockSkew);
+        return clockAhead.flatMap(StoreRules::clockSkew);
     }
 }

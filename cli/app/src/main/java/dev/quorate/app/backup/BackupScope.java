@@ -3,7 +3,6 @@ package dev.quorate.app.backup;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -17,28 +16,23 @@ import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.inspect.KeyHistory;
-import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
-import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
-import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
 
-import org.jspecify.annotations.Nullable;
-
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -59,6 +53,7 @@ public record BackupScope(
         Optional<VerifyingKey> signer,
         boolean verified,
         ManagerState managerState,
+        StoreOpener stores,
         AgeIdentities identities,
         HistoryChoice choice)
         implements AutoCloseable {
@@ -67,59 +62,15 @@ public record BackupScope(
             "run the same command with --trust FINGERPRINT  # from your copy of the runbook, or"
                     + " from cluster adopt";
 
-    /// Opens the repository of a cluster that must be in the state directory.
-    ///
-    /// @param store overrides the store in the spec
-    public static BackupScope openForWriting(
-            AppContext app, String name, Optional<StoreAddress> store) throws IOException {
-        return at(app.managerState(), app.open(name), store);
-    }
-
-    /// Opens a repository for reading. The cluster may exist only in the store, and a given store
-    /// is also read while shared state is unavailable.
-    ///
-    /// @param name null for the only cluster in the state directory
-    /// @param store overrides the store in the spec
-    public static BackupScope openForReading(
-            AppContext app, @Nullable String name, Optional<StoreAddress> store)
-            throws IOException {
-        ManagerState managerState;
-        try {
-            managerState = app.managerState();
-        } catch (OperatorException failed) {
-            if (failed.code() != ErrorCode.STATE_UNAVAILABLE || name == null || store.isEmpty()) {
-                throw failed;
-            }
-            return openStoreOnly(ManagerState.open(app.stateRoot()), label(name), store);
-        }
-        if (name == null || managerState.cluster(label(name)).isPresent()) {
-            return at(managerState, app.clusters().withBackups(app.open(name)), store);
-        }
-        return openStoreOnly(managerState, name, store);
-    }
-
     /// Opens the repository in the cluster's configured store.
-    public static BackupScope openConfigured(ManagerState managerState, Cluster cluster)
+    public static BackupScope openConfigured(StoreOpener stores, Cluster cluster)
             throws IOException {
-        return at(managerState, cluster, Optional.empty());
+        return at(stores, cluster, Optional.empty());
     }
 
-    private static String label(String name) {
-        try {
-            return DnsLabel.parse(name).text();
-        } catch (IllegalArgumentException invalid) {
-            throw ErrorCode.USAGE.error(
-                    "invalid cluster name in -c %s: %s".formatted(name, invalid.getMessage()),
-                    "Nothing was attempted.",
-                    "quorate cluster list",
-                    invalid);
-        }
-    }
-
-    private static BackupScope at(
-            ManagerState managerState, Cluster cluster, Optional<StoreAddress> given)
+    static BackupScope at(StoreOpener stores, Cluster cluster, Optional<StoreAddress> given)
             throws IOException {
-        var opened = ClusterStore.open(managerState, cluster, given);
+        var opened = ClusterStore.open(stores, cluster, given);
         return new BackupScope(
                 opened.address(),
                 opened.store(),
@@ -127,58 +78,10 @@ public record BackupScope(
                 Optional.of(cluster),
                 Optional.of(cluster.pki().signer().verifyingKey()),
                 true,
-                managerState,
+                cluster.managerState(),
+                stores,
                 AgeIdentities.NONE,
                 HistoryChoice.NONE);
-    }
-
-    private static BackupScope openStoreOnly(
-            ManagerState managerState, String name, Optional<StoreAddress> given)
-            throws IOException {
-        if (given.isEmpty() && !Files.isDirectory(managerState.store())) {
-            throw unknown(managerState, name, given);
-        }
-        var address = given.orElse(new StoreAddress.Directory(managerState.store()));
-        var store = Stores.open(address);
-        var repository = BackupRepository.open(store, name);
-        var signer = repository.namedSigner();
-        if (signer.isEmpty()) {
-            var catalog = repository.catalog();
-            if (catalog.backups().isEmpty()) {
-                store.close();
-                catalog.unread().requireNone("cannot list the backups of cluster " + name);
-                throw unknown(managerState, name, given);
-            }
-        }
-        return new BackupScope(
-                address,
-                store,
-                signer.map(key -> repository.indexed(key, Optional.empty())).orElse(repository),
-                Optional.empty(),
-                signer,
-                false,
-                managerState,
-                AgeIdentities.NONE,
-                HistoryChoice.NONE);
-    }
-
-    private static OperatorException unknown(
-            ManagerState managerState, String name, Optional<StoreAddress> given)
-            throws IOException {
-        return ErrorCode.NO_SUCH_CLUSTER.error(
-                "cluster \"%s\" not found in %s%s"
-                        .formatted(
-                                name,
-                                managerState.stateStore().location(""),
-                                given.map(address -> " or in " + address).orElse("")),
-                given.isPresent()
-                        ? managerState.clusters().isEmpty()
-                                ? "quorate backup list%s  # lists the clusters in the store"
-                                        .formatted(ShellText.arguments(given.get().arguments()))
-                                : "pass the name of a top-level folder of the store with -c"
-                        : "quorate cluster list\n"
-                                + "if the cluster exists only in a backup store, add --store"
-                                + " s3://BUCKET/PREFIX");
     }
 
     /// Returns a scope that decrypts with the given identities.
@@ -191,6 +94,7 @@ public record BackupScope(
                 signer,
                 verified,
                 managerState,
+                stores,
                 keys,
                 choice);
     }
@@ -204,6 +108,7 @@ public record BackupScope(
                 signer,
                 verified,
                 managerState,
+                stores,
                 identities,
                 other);
     }
@@ -234,6 +139,7 @@ public record BackupScope(
                     Optional.of(key),
                     true,
                     managerState,
+                    stores,
                     identities,
                     choice);
         } catch (IOException | RuntimeException failed) {
@@ -267,8 +173,7 @@ public record BackupScope(
 
     /// Returns whether this is the cluster's configured store.
     public boolean isConfiguredStore() throws IOException {
-        return cluster.isPresent()
-                && address.equals(ClusterStore.address(managerState, cluster.get()));
+        return cluster.isPresent() && address.equals(cluster.get().backupStore());
     }
 
     /// Returns the secondary store in the spec of a cluster in the state directory.

@@ -8,9 +8,9 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Backup;
@@ -86,7 +86,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             Optional<SnapshotBackup.Installed> installed)
             throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
-        AppContext.requireNotDestroyed(cluster);
+        Clusters.requireNotDestroyed(cluster);
         warnOfPlaintextUpload(scope, progress);
         try (var lock =
                         cluster.lock(
@@ -136,7 +136,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             return true;
         }
         var own = new OwnHistory(cluster.state(), cluster.backupStore().identity());
-        return Deadline.after(COMPARISON_WAIT)
+        return Deadline.after(COMPARISON_WAIT, cluster.clock())
                 .await(
                         POLL_INTERVAL,
                         () ->
@@ -257,8 +257,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
         var backup = scope.find(id);
         var held = scope.repository().release(backup.manifest());
         if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
-            try (var secondary =
-                    ClusterStore.open(scope.managerState(), cluster, scope.secondary())) {
+            try (var secondary = ClusterStore.open(scope.stores(), cluster, scope.secondary())) {
                 held |= secondary.repository().release(backup.manifest());
             } catch (OperatorException failed) {
                 throw failed.withUnchanged(

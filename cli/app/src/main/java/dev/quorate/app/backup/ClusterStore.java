@@ -11,6 +11,7 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
@@ -26,8 +27,8 @@ import java.util.Optional;
 public record ClusterStore(StoreAddress address, BackupStore store, BackupRepository repository)
         implements AutoCloseable {
     /// Opens the cluster's configured store.
-    public static ClusterStore open(ManagerState managerState, Cluster cluster) throws IOException {
-        return open(managerState, cluster, Optional.empty());
+    public static ClusterStore open(StoreOpener stores, Cluster cluster) throws IOException {
+        return open(stores, cluster, Optional.empty());
     }
 
     /// Opens a store.
@@ -36,32 +37,22 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// @throws dev.quorate.OperatorException if the folder of earlier backups is missing. The disk
     ///   may be unmounted, which must not be mistaken for a new store.
     public static ClusterStore open(
-            ManagerState managerState, Cluster cluster, Optional<StoreAddress> given)
-            throws IOException {
-        var address = given.isPresent() ? given.get() : address(managerState, cluster);
+            StoreOpener stores, Cluster cluster, Optional<StoreAddress> given) throws IOException {
+        var address = given.isPresent() ? given.get() : cluster.backupStore();
         LatestBackup.requireFolder(cluster.state(), address);
         var key = cluster.pki().signer().verifyingKey();
-        var opened =
-                address instanceof StoreAddress.Directory(var path)
-                                && (path.equals(managerState.store())
-                                        || (given.isEmpty() && managerState.isAssignedStore(path)))
-                        ? Stores.openOrCreate(address, StoreSettings.DEFAULT)
-                        : Stores.open(
-                                address,
-                                given.isPresent()
-                                        ? StoreSettings.DEFAULT
-                                        : StoreSettings.DEFAULT.fromSpecOf(cluster.name()));
+        ManagerState state = cluster.managerState();
+        StoreSettings settings = StoreSettings.DEFAULT;
+        if (address instanceof StoreAddress.Directory(var path)
+                && (path.equals(state.store())
+                        || (given.isEmpty() && state.isAssignedStore(path)))) {
+            Stores.createDirectory(address);
+        } else if (given.isEmpty()) {
+            settings = settings.fromSpecOf(cluster.name());
+        }
+        BackupStore opened = stores.open(address, settings);
         var store = new FencedStore(opened, cluster.name(), key);
         return new ClusterStore(address, store, BackupRepository.of(store, address, cluster));
-    }
-
-    /// Returns the address of the cluster's configured store.
-    public static StoreAddress address(ManagerState managerState, Cluster cluster)
-            throws IOException {
-        return cluster.spec()
-                .backup()
-                .store()
-                .orElse(new StoreAddress.Directory(managerState.store()));
     }
 
     /// Opens the archive.
@@ -102,10 +93,14 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     /// Returns whether the folder of a new cluster has backups that its key did not sign. An
     /// unreachable store is only a warning.
     public static boolean belongsToAnother(
-            StoreAddress address, String cluster, SigningKey key, ProgressListener progress) {
+            StoreOpener stores,
+            StoreAddress address,
+            String cluster,
+            SigningKey key,
+            ProgressListener progress) {
         var settings =
                 StoreSettings.DEFAULT.withRetries(1, Duration.ofSeconds(10)).fromSpecOf(cluster);
-        try (var store = Stores.open(address, settings)) {
+        try (var store = stores.open(address, settings)) {
             BackupRepository.open(store, cluster).requireOwner("", key.verifyingKey());
             return false;
         } catch (OperatorException | IOException e) {

@@ -10,7 +10,6 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -71,7 +70,7 @@ public record CopyService(BackupScope scope, InstantSource clock) {
                                         "cluster %s has no backup.secondary in its spec"
                                                 .formatted(scope.name())));
         if (to instanceof StoreAddress.Directory) {
-            Stores.openOrCreate(to, StoreSettings.DEFAULT).close();
+            Stores.createDirectory(to);
         }
         try (var _ = progress.resumable()) {
             return copy(to, new HashMap<>(), () -> {}, progress);
@@ -148,9 +147,8 @@ public record CopyService(BackupScope scope, InstantSource clock) {
 
     private BackupStore open(StoreAddress to) throws IOException {
         return scope.cluster().isPresent()
-                ? ClusterStore.open(scope.managerState(), scope.cluster().get(), Optional.of(to))
-                        .store()
-                : Stores.open(to);
+                ? ClusterStore.open(scope.stores(), scope.cluster().get(), Optional.of(to)).store()
+                : scope.stores().open(to);
     }
 
     /// Replaces the store's remedy, which names the options of the source.

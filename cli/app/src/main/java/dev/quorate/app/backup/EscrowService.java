@@ -5,7 +5,8 @@ import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.repository.Escrow;
-import dev.quorate.manager.control.Cluster;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -14,7 +15,6 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -23,7 +23,8 @@ import java.util.concurrent.TimeUnit;
 
 /// Keeps escrows current. It runs after every command that makes changes and regularly in the
 /// daemon, so no operation has to upload the escrow itself.
-public record EscrowService(ManagerState directory, InstantSource clock) {
+public record EscrowService(
+        ManagerState directory, ClusterConnector connector, StoreOpener stores) {
     /// The longest time by which an unresponsive store delays the end of a command.
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
@@ -113,11 +114,13 @@ public record EscrowService(ManagerState directory, InstantSource clock) {
 
     /// Uploads a cluster's escrow, and returns the problem if that fails.
     private Optional<String> update(StoredClusterState state) throws InterruptedException {
-        try (var cluster = Cluster.open(directory, state, clock);
-                var store = ClusterStore.open(directory, cluster)) {
+        try (var cluster = connector.open(directory, state);
+                var store = ClusterStore.open(stores, cluster)) {
             var repository = store.repository();
             repository.requireOwner(state.record().uid(), cluster.pki().signer().verifyingKey());
-            return repository.escrow().update(state, cluster.spec(), true, clock.instant());
+            return repository
+                    .escrow()
+                    .update(state, cluster.spec(), true, connector.clock().instant());
         } catch (IOException | UncheckedIOException | OperatorException failed) {
             return Optional.of(Errors.toOperatorException(failed).problem());
         }

@@ -3,7 +3,6 @@ package dev.quorate.app.certs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.certs.CaRotation.Phase;
@@ -54,7 +53,7 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
     }
 
     private static void requireHealthy(Cluster cluster) throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var unhealthy =
                 view.members().stream()
                         .filter(member -> !member.healthy())

@@ -9,7 +9,7 @@ import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Unusable;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.control.CertificateValidity;
+import dev.quorate.manager.apply.CertificateValidity;
 
 import org.jspecify.annotations.Nullable;
 

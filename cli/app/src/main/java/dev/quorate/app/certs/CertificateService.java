@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
@@ -29,6 +28,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,7 +39,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /// Inspects, issues and renews the certificates of a cluster.
-public record CertificateService(AppContext app) {
+public record CertificateService(InstantSource clock) {
     /// The certificates of a cluster.
     ///
     /// @param skippedHosts one warning for each host that could not be inspected
@@ -95,7 +95,7 @@ public record CertificateService(AppContext app) {
         var skipped = new ArrayList<String>();
         var handshakes = handshakes(cluster, TlsEndpoint.of(cluster, skipped), timeout);
         var items = new ArrayList<CertificateInfo>();
-        for (var status : CertificateStatus.of(cluster.pki(), app.clock().instant())) {
+        for (var status : CertificateStatus.of(cluster.pki(), clock.instant())) {
             var serial = status instanceof Usable usable ? usable.serial() : "";
             var probed =
                     handshakes.keySet().stream()
@@ -168,7 +168,7 @@ public record CertificateService(AppContext app) {
                             .issueClient(
                                     name,
                                     cluster.managedSpec().tls().leafValidity(),
-                                    app.clock().instant());
+                                    clock.instant());
             var files = List.of(pair.trustedFile(), pair.certificateFile(), pair.keyFile());
             if (directory != null) {
                 var copies = filesIn(directory);
@@ -209,7 +209,7 @@ public record CertificateService(AppContext app) {
     /// no host.
     public boolean namesDiffer(Cluster cluster, List<String> extraNames) throws IOException {
         try {
-            return CertificateStatus.of(cluster.pki(), app.clock().instant()).stream()
+            return CertificateStatus.of(cluster.pki(), clock.instant()).stream()
                     .anyMatch(status -> DueCertificates.namesDiffer(status, extraNames));
         } catch (OperatorException _) {
             // A CA is unusable, so nothing can be issued. `certs status` reports it.
@@ -234,7 +234,7 @@ public record CertificateService(AppContext app) {
         return new PlannedRenewal(
                 request,
                 DueCertificates.of(
-                        cluster, app.clock().instant(), endpoints, request.all(), member == null),
+                        cluster, clock.instant(), endpoints, request.all(), member == null),
                 skipped);
     }
 

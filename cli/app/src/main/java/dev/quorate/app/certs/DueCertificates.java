@@ -1,7 +1,6 @@
 package dev.quorate.app.certs;
 
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Kind;
@@ -78,7 +77,7 @@ final class DueCertificates {
                                         ? Stream.of(usable.serial())
                                         : Stream.empty())
                         .toList();
-        return CertificateService.handshakes(cluster, servers, AppContext.PROBE_TIMEOUT)
+        return CertificateService.handshakes(cluster, servers, Cluster.PROBE_TIMEOUT)
                 .entrySet()
                 .stream()
                 .filter(entry ->

@@ -3,11 +3,13 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.status.BackupStatus;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.OperationReport;
@@ -25,6 +27,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotSource;
+import dev.quorate.restore.install.RestoreTool;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +38,11 @@ import java.util.Optional;
 
 /// Plans and applies journaled changes to a cluster, and moves the cluster between its lifecycle
 /// states. The other services translate requests into an [Intent] and a spec for this one.
-public record ChangeService(AppContext app) {
+public record ChangeService(
+        Clusters clusters,
+        EtcdInstaller installer,
+        Repositories repositories,
+        RestoreTool restoreTool) {
 
     /// Waits until the cluster can be changed. Call this before planning, because another user's
     /// operation may change the spec and the members.
@@ -44,11 +51,11 @@ public record ChangeService(AppContext app) {
     ///   if it is still locked after `lockTimeout`
     public void awaitReady(Cluster cluster, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        AppContext.requireNotDestroyed(cluster);
+        Clusters.requireNotDestroyed(cluster);
         OperationWait.awaitFree(cluster, lockTimeout, progress);
         if (cluster.record().state() == State.RESTORING) {
             // This recognizes a restore that has finished.
-            var _ = cluster.observe(AppContext.PROBE_TIMEOUT);
+            var _ = cluster.observe(Cluster.PROBE_TIMEOUT);
         }
     }
 
@@ -85,7 +92,7 @@ public record ChangeService(AppContext app) {
             throws IOException, InterruptedException {
         for (var host : cluster.spec().hosts()) {
             try {
-                var _ = cluster.hosts().inspect(host, AppContext.PROBE_TIMEOUT);
+                var _ = cluster.hosts().inspect(host, Cluster.PROBE_TIMEOUT);
             } catch (IOException failed) {
                 if (failed instanceof SshException ssh
                         && (ssh.error().code() == ErrorCode.SSH_HOST_KEY_CHANGED
@@ -96,7 +103,7 @@ public record ChangeService(AppContext app) {
         }
     }
 
-    private PlanPreview preview(Cluster cluster, Intent intent, ClusterSpec desired)
+    private static PlanPreview preview(Cluster cluster, Intent intent, ClusterSpec desired)
             throws IOException, InterruptedException {
         var notBootstrapped = IncompleteLifecycle.unfinishedBootstrap(cluster);
         if (notBootstrapped.isPresent()
@@ -120,7 +127,7 @@ public record ChangeService(AppContext app) {
         // A restore may be the only way out, so say what it would recover.
         if (preview.end() instanceof Refuse(var code, var hazard, var remedy, var waited)
                 && code == ErrorCode.QUORUM_LOST) {
-            var restorable = BackupStatus.of(cluster, app.clock()).restorable();
+            var restorable = FactReader.backups(cluster).restorable();
             return new PlanPreview(
                     preview.steps(), new Refuse(code, hazard + "; " + restorable, remedy, waited));
         }
@@ -132,12 +139,11 @@ public record ChangeService(AppContext app) {
             Cluster cluster, Intent intent, ClusterSpec desired) throws IOException {
         var versions = cluster.memberVersions();
         return intent instanceof Intent.Reconcile
-                        && desired instanceof ManagedSpec spec
-                        && versions.lacks(spec.version())
+                        && desired.desiredVersion().filter(versions::lacks).isPresent()
                 ? Optional.of(
                         UpgradePath.notByApplying(
-                                spec,
-                                versions.highest(spec),
+                                desired.requireManaged(),
+                                versions.highest(desired.requireManaged()),
                                 "$QUORATE_HOME/clusters/%s/cluster.yaml".formatted(cluster.name())))
                 : Optional.empty();
     }
@@ -149,7 +155,8 @@ public record ChangeService(AppContext app) {
             throws IOException, InterruptedException {
         plan.requireAllowed();
         if (plan.intent() instanceof Intent.Rollout rollout) {
-            return new RolloutRun(app, this).apply(plan, rollout, timeouts, caller, progress);
+            return new RolloutRun(installer, repositories, this)
+                    .apply(plan, rollout, timeouts, caller, progress);
         }
         var request =
                 new Cluster.Request(
@@ -185,9 +192,9 @@ public record ChangeService(AppContext app) {
                 requireNotReplaced(cluster, member, managed);
             }
             cluster.context().requireNoBlockingOperation(intent);
-            var binaries = app.binaries(cluster.memberVersions().highest(managed), progress);
+            var binaries = installer.binaries(cluster.memberVersions().highest(managed), progress);
             if (!cluster.spec().equals(desired)) {
-                app.clusters().change(cluster, desired);
+                clusters.registry().change(cluster, desired);
             }
             recordStart(cluster, intent, binaries);
             try {
@@ -196,7 +203,7 @@ public record ChangeService(AppContext app) {
                                 .run(
                                         request,
                                         lock,
-                                        version -> app.binaries(version, progress),
+                                        version -> installer.binaries(version, progress),
                                         Optional.empty(),
                                         progress.steps());
             } catch (OperatorException failure) {
@@ -222,7 +229,7 @@ public record ChangeService(AppContext app) {
         if (cluster.spec().hosts().stream().noneMatch(HostSpec::draining)) {
             return;
         }
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var hosts = new ArrayList<HostSpec>();
         for (var at : view.hosts()) {
             if (!at.spec().draining() || MemberHosts.mayHaveMember(view, at)) {
@@ -244,7 +251,7 @@ public record ChangeService(AppContext app) {
 
     /// Marks a cluster as being destroyed, so that the daemon no longer repairs it even if this
     /// command is interrupted. Any other change cancels an unfinished destroy.
-    private static void recordStart(Cluster cluster, Intent intent, EtcdBinaries binaries)
+    private void recordStart(Cluster cluster, Intent intent, EtcdBinaries binaries)
             throws IOException, InterruptedException {
         var destroying = intent instanceof Intent.Destroy;
         if (cluster.record().state() == (destroying ? State.ACTIVE : State.DESTROYING)) {
@@ -258,7 +265,7 @@ public record ChangeService(AppContext app) {
             Files.deleteIfExists(cluster.state().snapshot(cluster.record().incarnation()));
         }
         if (destroying && cluster.record().state() == State.RESTORING) {
-            new SnapshotSource(cluster, binaries).removePartialFiles();
+            new SnapshotSource(cluster, binaries, restoreTool).removePartialFiles();
         }
     }
 
@@ -290,7 +297,7 @@ public record ChangeService(AppContext app) {
     private static void requireNotReplaced(Cluster cluster, MemberId member, ManagedSpec desired)
             throws IOException, InterruptedException {
         var others =
-                cluster.observe(AppContext.PROBE_TIMEOUT).voters().stream()
+                cluster.observe(Cluster.PROBE_TIMEOUT).voters().stream()
                         .filter(voter -> !voter.member().id().equals(member))
                         .count();
         if (others > desired.members()) {

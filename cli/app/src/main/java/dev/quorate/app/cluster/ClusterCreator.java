@@ -6,13 +6,14 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -21,7 +22,6 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -32,11 +32,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Creates a cluster, or resumes a creation that was interrupted.
-public record ClusterCreator(AppContext app, ChangeService changes) {
+public record ClusterCreator(
+        Clusters clusters,
+        SpecLoader specs,
+        StoreOpener stores,
+        InstantSource clock,
+        ChangeService changes) {
 
     /// Describes the cluster to create, either by a spec file or by a number of local members.
     ///
@@ -72,12 +78,12 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     /// Checks a request, after waiting for any other command that is creating the same cluster.
     public Plan plan(Request request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        OperationWait.awaitFree(app, request.name(), lockTimeout, progress);
-        var clusters = app.clusters();
-        var interrupted = interrupted(clusters, request.name());
-        var spec = app.checkSharing(spec(clusters, request, interrupted), progress);
+        OperationWait.awaitFree(clusters, request.name(), lockTimeout, progress);
+        var registry = clusters.registry();
+        var interrupted = interrupted(registry, request.name());
+        var spec = clusters.checkSharing(spec(registry, request, interrupted), progress);
         if (interrupted.isEmpty()) {
-            clusters.requireNameUnused(spec.name());
+            registry.requireNameUnused(spec.name());
             warnOfUsedFolder(spec, progress);
         }
         return new Plan(request, spec, interrupted.isPresent());
@@ -86,12 +92,12 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     /// If the spec names no store, an unused one is chosen instead.
     private void warnOfUsedFolder(ManagedSpec spec, ProgressListener progress) throws IOException {
         var address = spec.backup().store().orElse(null);
-        var own = app.managerState().store();
+        var own = clusters.managerState().store();
         var createdLater = new StoreAddress.Directory(own).equals(address) && !Files.exists(own);
         if (address != null
                 && !createdLater
                 && ClusterStore.belongsToAnother(
-                        address, spec.name(), SigningKey.create(), progress)) {
+                        stores, address, spec.name(), SigningKey.create(), progress)) {
             progress.warning(
                     "backups of the new cluster will fail: %s/%s has the backups of an earlier cluster; choose another name, or another prefix in backup.store"
                             .formatted(address, spec.name()));
@@ -100,16 +106,16 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
 
     /// Returns the steps that [#apply] would take.
     public DryRun dryRun(Plan plan) throws IOException, InterruptedException {
-        var clusters = app.clusters();
+        var registry = clusters.registry();
         var spec = plan.spec();
-        clusters.requireNameUnused(spec.name());
+        registry.requireNameUnused(spec.name());
         PlanPreview preview;
         if (plan.resumes()) {
-            try (var cluster = clusters.open(spec.name())) {
+            try (var cluster = registry.open(spec.name())) {
                 preview = cluster.preview(intent(cluster), spec);
             }
         } else {
-            preview = PlanPreview.ofNew(spec, Placement.initial(spec), app.clock().instant());
+            preview = PlanPreview.ofNew(spec, Placement.initial(spec), clock.instant());
         }
         var hosts = Placement.initial(spec).stream().map(placement -> placement.host()).toList();
         return new DryRun(
@@ -123,7 +129,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     public ChangeResult apply(
             Plan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        app.binaries(plan.spec().version(), progress);
+        specs.installer().binaries(plan.spec().version(), progress);
         try (var cluster = register(plan)) {
             var request =
                     new Cluster.Request(
@@ -133,18 +139,18 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
                             timeouts.operation());
             var spec = cluster.spec();
             var result = changes.run(cluster, request, spec, spec, timeouts.lock(), progress);
-            ClusterStore.noteLocation(app.managerState(), cluster, progress);
+            ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
             return result;
         }
     }
 
     /// Chooses and stores the ports under one lock, so that concurrent commands get different ones.
     private Cluster register(Plan plan) throws IOException, InterruptedException {
-        var clusters = app.clusters();
-        try (var _ = app.managerState().lockPorts()) {
-            var interrupted = interrupted(clusters, plan.request().name());
-            return clusters.prepare(
-                    spec(clusters, plan.request(), interrupted), "", Optional.empty());
+        var registry = clusters.registry();
+        try (var _ = clusters.managerState().lockPorts()) {
+            var interrupted = interrupted(registry, plan.request().name());
+            return registry.prepare(
+                    spec(registry, plan.request(), interrupted), "", Optional.empty());
         }
     }
 
@@ -155,9 +161,9 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
 
     /// Returns the spec of an interrupted creation. A creation that was refused before its first
     /// step does not count.
-    private Optional<ManagedSpec> interrupted(ClusterRegistry clusters, String name)
+    private Optional<ManagedSpec> interrupted(ClusterRegistry registry, String name)
             throws IOException {
-        var existing = app.managerState().cluster(name);
+        var existing = clusters.managerState().cluster(name);
         if (existing.isEmpty() || existing.get().record().state() != State.BOOTSTRAPPING) {
             return Optional.empty();
         }
@@ -165,7 +171,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
         if (!origin.isEmpty()) {
             throw inProgress(name, "a restore from %s was interrupted".formatted(origin));
         }
-        try (var cluster = clusters.open(name)) {
+        try (var cluster = registry.open(name)) {
             return cluster.state().journal().hasSteps()
                     ? Optional.of(cluster.managedSpec())
                     : Optional.empty();
@@ -173,7 +179,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     }
 
     private ManagedSpec spec(
-            ClusterRegistry clusters, Request request, Optional<ManagedSpec> interrupted)
+            ClusterRegistry registry, Request request, Optional<ManagedSpec> interrupted)
             throws IOException {
         var fromFile = request.file();
         if (interrupted.isPresent()) {
@@ -181,7 +187,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
             // Ports are not compared for local members: they keep the ones that were chosen first.
             var matches =
                     fromFile.isPresent()
-                            ? clusters.keepingAssignedStore(fromFile.get(), started).equals(started)
+                            ? registry.keepingAssignedStore(fromFile.get(), started).equals(started)
                             : request.localMembers() == started.members()
                                     && request.version()
                                             .map(started.version()::equals)
@@ -199,12 +205,13 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
         if (fromFile.isPresent()) {
             return fromFile.get().requireManaged();
         }
-        return new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(clusters.specs()))
+        return specs.localHosts()
+                .newSpecs()
                 .create(
                         request.name(),
                         request.localMembers(),
                         request.version().orElse(EtcdVersion.DEFAULT),
-                        app.managerState().root().resolve("data").resolve(request.name()))
+                        clusters.managerState().root().resolve("data").resolve(request.name()))
                 .withEscrow(request.escrow());
     }
 
@@ -213,7 +220,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     /// @param name the name that the spec must have, or null
     public ClusterSpec read(@Nullable String name, Path file, ProgressListener progress)
             throws IOException, InterruptedException {
-        var spec = new SpecLoader(app, progress).readAny(file);
+        var spec = specs.readAny(file, progress);
         if (name != null && !spec.name().equals(name)) {
             throw ErrorCode.USAGE.error(
                     "%s describes cluster \"%s\", not \"%s\"".formatted(file, spec.name(), name),
@@ -224,7 +231,7 @@ public record ClusterCreator(AppContext app, ChangeService changes) {
     }
 
     private OperatorException inProgress(String name, String cause) throws IOException {
-        try (var cluster = app.open(name)) {
+        try (var cluster = clusters.open(name)) {
             return ErrorCode.UNFINISHED.error(
                     "cannot create cluster \"%s\": %s".formatted(name, cause),
                     IncompleteLifecycle.unfinishedBootstrap(cluster).orElseThrow().remedy());

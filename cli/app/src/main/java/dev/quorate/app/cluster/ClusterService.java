@@ -1,11 +1,12 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.status.OutdatedSpec;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.PlanPreview;
@@ -13,8 +14,10 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -30,7 +33,12 @@ import java.util.stream.Collectors;
 
 /// Plans changes to a whole cluster and answers questions about it. [ChangeService] applies the
 /// plans.
-public record ClusterService(AppContext app, ChangeService changes, RolloutService rollouts) {
+public record ClusterService(
+        SpecLoader specs,
+        EtcdInstaller installer,
+        Machine machine,
+        ChangeService changes,
+        RolloutService rollouts) {
 
     /// The name of the safety check that keeps a destroy from leaving members on unreachable hosts.
     public static final String UNREACHABLE_HOSTS = "unreachable-hosts";
@@ -49,10 +57,7 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
     public ChangePlan planApply(
             Cluster cluster, @Nullable Path file, List<String> escrow, ProgressListener progress)
             throws IOException, InterruptedException {
-        var desired =
-                file == null
-                        ? cluster.spec()
-                        : new SpecLoader(app, progress).readChange(file, cluster);
+        var desired = file == null ? cluster.spec() : specs.readChange(file, cluster, progress);
         var command = "cluster apply -c " + cluster.name();
         var plan =
                 changes.plan(cluster, new Intent.Reconcile(), desired.withEscrow(escrow), command);
@@ -62,7 +67,11 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
                         || (plan.preview().end() instanceof Refuse refuse
                                 && refuse.code() == ErrorCode.QUORUM_UNCONFIRMED);
         if (file == null && doubtful) {
-            var outdated = OutdatedSpec.of(cluster, cluster.observe(AppContext.PROBE_TIMEOUT));
+            ClusterView view = cluster.observe(Cluster.PROBE_TIMEOUT);
+            Optional<Refuse> outdated = OutdatedSpec.of(cluster, view);
+            if (outdated.isEmpty()) {
+                outdated = OutdatedSpec.beforeStart(cluster, view, plan.preview());
+            }
             if (outdated.isPresent()) {
                 return new ChangePlan(
                         cluster,
@@ -82,9 +91,10 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
     /// Plans changing the number of voters. A local cluster gets more hosts if it needs them.
     public ChangePlan planScale(Cluster cluster, int voters)
             throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var desired =
-                LocalHostAllocator.withRoomFor(app, cluster.managedSpec(), view, voters)
+                specs.localHosts()
+                        .withRoomFor(cluster.managedSpec(), view, voters)
                         .withMembers(voters);
         return changes.plan(
                 cluster,
@@ -98,7 +108,7 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
     /// @param member the name or ID of the new leader; null to let the planner choose
     public ChangePlan planLeaderMove(Cluster cluster, @Nullable String member)
             throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var leader =
                 view.leader()
                         .orElseThrow(() ->
@@ -124,7 +134,7 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
         var skipped = List.<String>of();
         if (overrideReason.isPresent()
                 || !cluster.spec().hosts().stream().allMatch(HostSpec::local)) {
-            var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+            var view = cluster.observe(Cluster.PROBE_TIMEOUT);
             skipped =
                     view.hosts().stream()
                             .filter(at ->
@@ -166,7 +176,7 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
         var credentials = cluster.credentials();
         var variables = new LinkedHashMap<String, String>();
         var urls =
-                cluster.isExternal()
+                !cluster.can(Capability.PROVISION)
                         ? cluster.endpoints().stream()
                                 .map(endpoint ->
                                         (credentials.tls() ? "https://" : "http://") + endpoint)
@@ -191,18 +201,17 @@ public record ClusterService(AppContext app, ChangeService changes, RolloutServi
                 cluster.knownMembers().members().stream()
                         .flatMap(member -> member.version().flatMap(EtcdVersion::reported).stream())
                         .findFirst();
-        var version =
-                cluster.spec().managed().map(ManagedSpec::version).orElse(EtcdVersion.DEFAULT);
+        var version = cluster.spec().desiredVersion().orElse(EtcdVersion.DEFAULT);
         var wanted = reported.map(EtcdVersion::runnable).orElse(version);
-        if (cluster.isExternal()) {
+        if (!cluster.can(Capability.PROVISION)) {
             // Any patch release will do. A copy from a member will not, because etcdctl runs with
             // the user's access to the keys.
-            var installed = app.releases().findMinor(wanted);
+            var installed = EtcdReleases.on(machine).findMinor(wanted);
             if (installed.isPresent()) {
                 return installed.get();
             }
         }
-        return app.binaries(wanted, progress);
+        return installer.binaries(wanted, progress);
     }
 
     /// Returns the directory of the etcdctl that matches the cluster's version, and installs it if

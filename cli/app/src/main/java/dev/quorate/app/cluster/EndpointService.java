@@ -1,8 +1,8 @@
 package dev.quorate.app.cluster;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
+import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.EndpointsHook;
 
 import java.io.IOException;
 import java.util.List;
@@ -27,8 +27,8 @@ public final class EndpointService {
         if (cluster.name().equals(variables.get(EndpointsHook.CLUSTER)) && !given.isEmpty()) {
             return new Endpoints(cluster.name(), List.of(given.split(",")), true);
         }
-        AppContext.requireNotDestroyed(cluster);
-        var view = cluster.observeForStatus(AppContext.PROBE_TIMEOUT);
+        Clusters.requireNotDestroyed(cluster);
+        var view = cluster.observeForStatus(Cluster.PROBE_TIMEOUT);
         if (view.voterUrls().isEmpty()) {
             throw MemberHosts.unreachable(cluster.name());
         }

@@ -1,11 +1,12 @@
 package dev.quorate.app.cluster;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
+import dev.quorate.manager.spec.local.PortChooser;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -15,26 +16,24 @@ import java.util.HashSet;
 import java.util.List;
 
 /// Chooses the ports and data directories of hosts on this machine.
-public final class LocalHostAllocator {
-    private LocalHostAllocator() {}
+public record LocalHostAllocator(Clusters clusters, PortChooser ports) {
 
     /// Returns a reader for a user's spec. A local host without ports or a data directory keeps
     /// those in the cluster's stored spec, or gets new ones.
-    public static SpecReader reader(AppContext app) throws IOException {
+    public SpecReader reader() throws IOException {
         var chosen = new HashMap<String, HostSpec>();
-        return new SpecReader(app.managerState().store())
+        return new SpecReader(clusters.managerState().store())
                 .withLocalDefaults((cluster, name) -> {
                     if (!chosen.containsKey(name)) {
-                        chosen.put(name, host(app, cluster, name, chosen.values()));
+                        chosen.put(name, host(cluster, name, chosen.values()));
                     }
                     return chosen.get(name);
                 });
     }
 
-    private static HostSpec host(
-            AppContext app, String cluster, String name, Collection<HostSpec> chosen) {
+    private HostSpec host(String cluster, String name, Collection<HostSpec> chosen) {
         try {
-            var specs = app.clusters().specs();
+            var specs = clusters.registry().specs();
             var stored =
                     specs.stream()
                             .filter(spec -> spec.name().equals(cluster))
@@ -46,8 +45,8 @@ public final class LocalHostAllocator {
             }
             var claimed = new HashSet<>(LocalClusterSpec.portsOf(specs));
             chosen.forEach(host -> claimed.addAll(List.of(host.clientPort(), host.peerPort())));
-            return new LocalClusterSpec(app.ports(), claimed)
-                    .host(name, app.managerState().root().resolve("data").resolve(cluster));
+            return new LocalClusterSpec(ports, claimed)
+                    .host(name, clusters.managerState().root().resolve("data").resolve(cluster));
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
@@ -55,18 +54,16 @@ public final class LocalHostAllocator {
 
     /// Returns the spec with enough hosts for `members` members. A spec with remote hosts is
     /// returned unchanged.
-    static ManagedSpec withRoomFor(AppContext app, ManagedSpec spec, ClusterView view, int members)
-            throws IOException {
+    ManagedSpec withRoomFor(ManagedSpec spec, ClusterView view, int members) throws IOException {
         var missing = members - usableHosts(view);
         if (missing <= 0 || !spec.hosts().stream().allMatch(HostSpec::local)) {
             return spec;
         }
-        var claimed = LocalClusterSpec.portsOf(app.clusters().specs());
-        return new LocalClusterSpec(app.ports(), claimed)
+        return newSpecs()
                 .withMoreLocalHosts(
                         spec,
                         missing,
-                        app.managerState().root().resolve("data").resolve(spec.name()));
+                        clusters.managerState().root().resolve("data").resolve(spec.name()));
     }
 
     /// Counts the hosts that have a member or can take one, which excludes a host with a failed
@@ -85,15 +82,19 @@ public final class LocalHostAllocator {
     /// Returns the spec with one more host than members, for a replacement that cannot use the old
     /// member's host. The host that is freed serves the next replacement. A spec with user-chosen
     /// addresses or data directories is returned unchanged.
-    static ManagedSpec withSpare(AppContext app, ManagedSpec spec, ClusterView view)
-            throws IOException {
-        var stateRoot = app.managerState().root();
+    ManagedSpec withSpare(ManagedSpec spec, ClusterView view) throws IOException {
+        var stateRoot = clusters.managerState().root();
         return spec.hosts().stream()
                         .allMatch(host ->
                                 host.local()
                                         && host.address().equals(LocalClusterSpec.ADDRESS)
                                         && host.localDataDir().startsWith(stateRoot))
-                ? withRoomFor(app, spec, view, spec.members() + 1)
+                ? withRoomFor(spec, view, spec.members() + 1)
                 : spec;
+    }
+
+    /// Returns a generator of specs whose ports no other cluster uses.
+    public LocalClusterSpec newSpecs() throws IOException {
+        return new LocalClusterSpec(ports, LocalClusterSpec.portsOf(clusters.registry().specs()));
     }
 }

@@ -3,7 +3,6 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.HostInspection;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.Cluster;
@@ -47,7 +46,7 @@ public final class MemberHosts {
 
     private static boolean mayHaveMember(Cluster cluster, HostSpec host)
             throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         return mayHaveMember(view, view.host(host.name()).orElseThrow());
     }
 

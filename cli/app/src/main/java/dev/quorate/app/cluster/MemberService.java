@@ -1,7 +1,6 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.Cluster;
@@ -24,7 +23,7 @@ import java.util.stream.Collectors;
 ///
 /// A `member` parameter is a member's name or ID. Where no quorum is needed, it may also be a host
 /// name.
-public record MemberService(AppContext app, ChangeService changes) {
+public record MemberService(LocalHostAllocator localHosts, ChangeService changes) {
 
     /// The name of the safety check that keeps a stop or restart from losing quorum.
     public static final String QUORUM_MARGIN = "quorum-margin";
@@ -77,7 +76,7 @@ public record MemberService(AppContext app, ChangeService changes) {
         if (members.isEmpty()) {
             return MemberHosts.occupied(cluster).stream().map(HostSpec::name).toList();
         }
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         return members.stream()
                 .map(member -> MemberHosts.host(view, member, cluster.name()).spec().name())
                 .toList();
@@ -122,7 +121,7 @@ public record MemberService(AppContext app, ChangeService changes) {
         if (host != null) {
             MemberHosts.requireInSpec(cluster, host);
         }
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var voters = MemberHosts.voters(view, cluster.name());
         if (voters >= VOTERS_MAX) {
             throw ErrorCode.TOO_MANY_VOTERS.error(
@@ -135,15 +134,14 @@ public record MemberService(AppContext app, ChangeService changes) {
         }
         // A cluster that is short of members, as after a quorum recovery, keeps its desired size.
         var wanted = Math.max(voters + 1, spec.members());
-        return LocalHostAllocator.withRoomFor(app, spec, view, wanted).withMembers(wanted);
+        return localHosts.withRoomFor(spec, view, wanted).withMembers(wanted);
     }
 
     /// Plans promoting a learner to a voter.
     public ChangePlan planPromote(Cluster cluster, String member)
             throws IOException, InterruptedException {
         var learner =
-                MemberHosts.member(
-                        cluster.observe(AppContext.PROBE_TIMEOUT), member, cluster.name());
+                MemberHosts.member(cluster.observe(Cluster.PROBE_TIMEOUT), member, cluster.name());
         return changes.plan(
                 cluster,
                 new Intent.Promote(learner.member().id()),
@@ -160,7 +158,7 @@ public record MemberService(AppContext app, ChangeService changes) {
             // The smaller spec was stored before that removal started.
             return changes.plan(cluster, interrupted, command);
         }
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var target = MemberHosts.member(view, member, cluster.name()).member();
         var intent = new Intent.Remove(target.id());
         if (target.learner()) {
@@ -198,7 +196,7 @@ public record MemberService(AppContext app, ChangeService changes) {
         if (host != null) {
             MemberHosts.requireInSpec(cluster, host);
         }
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var previous = lastReplacement(cluster, member);
         if (previous.isPresent()
                 && view.membership().isPresent()
@@ -214,9 +212,7 @@ public record MemberService(AppContext app, ChangeService changes) {
         var needsSpare =
                 host == null && (old.healthy() || old.host().filter(HostView::reusable).isEmpty());
         var desired =
-                needsSpare
-                        ? LocalHostAllocator.withSpare(app, cluster.managedSpec(), view)
-                        : cluster.spec();
+                needsSpare ? localHosts.withSpare(cluster.managedSpec(), view) : cluster.spec();
         return changes.plan(cluster, new Intent.Replace(old.member().id(), onto), desired, command);
     }
 

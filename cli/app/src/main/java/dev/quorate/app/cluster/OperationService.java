@@ -6,7 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Reads the history of clusters and plans resuming interrupted operations.
-public record OperationService(AppContext app, ChangeService changes) {
+public record OperationService(Clusters clusters, ChangeService changes) {
 
     /// Operations of all clusters, oldest first.
     ///
@@ -71,7 +71,7 @@ public record OperationService(AppContext app, ChangeService changes) {
             warnings.forEach(progress::warning);
             throw ErrorCode.NOT_FOUND.error(
                     "operation \"%s\" not found in %s"
-                            .formatted(id, app.managerState().stateStore().location("")),
+                            .formatted(id, clusters.managerState().stateStore().location("")),
                     "quorate ops list --all");
         }
         return found.get();
@@ -140,7 +140,7 @@ public record OperationService(AppContext app, ChangeService changes) {
     /// Reads the operations of all clusters, including destroyed ones, oldest first. An unreadable
     /// cluster adds a warning and does not hide the others.
     private List<JournaledOperation> readAll(List<String> warnings) throws IOException {
-        var state = app.managerState();
+        var state = clusters.managerState();
         var all = new ArrayList<JournaledOperation>();
         for (var name : state.clusters()) {
             try {

@@ -1,8 +1,8 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ import java.util.function.UnaryOperator;
 
 /// Pauses and resumes automatic repair, for a cluster or for one member. The setting is stored with
 /// the cluster, so it does not need a running daemon.
-public record PauseService(AppContext app) {
+public record PauseService(Clusters clusters, InstantSource clock) {
 
     /// A proposed change to the pause settings.
     ///
@@ -51,7 +52,7 @@ public record PauseService(AppContext app) {
 
     /// Plans pausing automatic repair until it is resumed.
     public Plan planPause(Cluster cluster, String reason, Caller caller) {
-        var pause = new Pause(reason, caller.user(), app.clock().instant());
+        var pause = new Pause(reason, caller.user(), clock.instant());
         return new Plan(
                 cluster,
                 "pause",
@@ -79,7 +80,7 @@ public record PauseService(AppContext app) {
     public Plan planMaintenance(
             Cluster cluster, String member, @Nullable Duration duration, Caller caller)
             throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var host = MemberHosts.host(view, member, cluster.name());
         var name =
                 host.identity()
@@ -100,7 +101,7 @@ public record PauseService(AppContext app) {
                         return new Suspensions(current.pause(), byHost);
                     });
         }
-        var now = app.clock().instant();
+        var now = clock.instant();
         var maintenance = new Maintenance(name, caller.user(), now, now.plus(duration));
         return new Plan(
                 cluster,
@@ -119,12 +120,11 @@ public record PauseService(AppContext app) {
     /// Stores the new settings and records the change in the history.
     public ChangeResult apply(Plan plan, Caller caller) throws IOException {
         var state = plan.cluster().state();
-        try (var _ = app.managerState().lock()) {
+        try (var _ = clusters.managerState().lock()) {
             state.writeOrders(plan.update().apply(state.suspensions()));
         }
         var text = plan.reason().isEmpty() ? plan.action() : plan.action() + ": " + plan.reason();
-        state.eventLog()
-                .append(ClusterEvent.of(app.clock().instant(), plan.kind(), text, caller.user()));
+        state.eventLog().append(ClusterEvent.of(clock.instant(), plan.kind(), text, caller.user()));
         return new ChangeResult(
                 null,
                 plan.cluster().name(),

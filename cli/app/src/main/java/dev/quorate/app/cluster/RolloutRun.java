@@ -4,12 +4,12 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Errors;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.RestoreSuggestion;
@@ -24,7 +24,7 @@ import java.io.IOException;
 import java.util.Optional;
 
 /// Carries out a rollout. Before an upgrade, it installs the binaries and takes a backup.
-record RolloutRun(AppContext app, ChangeService changes) {
+record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeService changes) {
     /// Carries out a plan whose intent is a rollout.
     ChangeResult apply(
             ChangePlan plan,
@@ -104,11 +104,11 @@ record RolloutRun(AppContext app, ChangeService changes) {
     /// on a transfer.
     private void prepare(Cluster cluster, Rollout rollout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var from = app.binaries(rollout.from().version(), progress);
-        var to = app.binaries(rollout.to().version(), progress);
-        from.verify();
-        to.verify();
-        var hosts = RolloutService.memberHosts(cluster.observe(AppContext.PROBE_TIMEOUT));
+        var from = installer.binaries(rollout.from().version(), progress);
+        var to = installer.binaries(rollout.to().version(), progress);
+        installer.verify(from);
+        installer.verify(to);
+        var hosts = RolloutService.memberHosts(cluster.observe(Cluster.PROBE_TIMEOUT));
         for (var host : hosts) {
             try (var _ = progress.task("Preparing host " + host.name())) {
                 if (from.version().minor() == 5
@@ -137,9 +137,9 @@ record RolloutRun(AppContext app, ChangeService changes) {
     private Manifest backUp(
             Cluster cluster, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        try (var scope = BackupScope.openForWriting(app, cluster.name(), Optional.empty())) {
+        try (var scope = repositories.openForWriting(cluster.name(), Optional.empty())) {
             var created =
-                    new BackupService(app.clock(), scope)
+                    new BackupService(cluster.clock(), scope)
                             .create(caller, timeouts.operation(), progress);
             created.warnings().forEach(progress::warning);
             progress.done("Created and verified backup " + created.backup().id());

@@ -2,7 +2,7 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.apply.StepExecutor;
@@ -18,7 +18,6 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent.Rollout;
 import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.plan.model.PlanStep;
-import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.ClusterSpec.EtcdSettings;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdFlag;
@@ -39,7 +38,7 @@ import java.util.stream.Stream;
 /// A new version is stored in the spec first, so that status can tell that an upgrade is
 /// unfinished. New flags are stored last, so that the daemon never starts a member with untested
 /// flags.
-public record RolloutService(AppContext app, ChangeService changes) {
+public record RolloutService(EtcdInstaller installer, ChangeService changes) {
     /// Room for two WAL segments. A member that falls behind also receives a copy of the database.
     private static final long FREE_BYTES_MIN = 128L << 20;
 
@@ -56,7 +55,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
             ProgressListener progress)
             throws IOException, InterruptedException {
         var spec = cluster.managedSpec();
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var versions = versions(cluster, view);
         // The last member may still fail after all have been started with the target.
         var from = versions.stream().filter(version -> !version.equals(target)).findFirst();
@@ -91,7 +90,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
                         : mixed(cluster, versions, "change to etcd " + target)
                                 .or(() -> UpgradePath.check(spec, previous, target));
         if (refusal.isEmpty()) {
-            refusal = removedFlags(spec, target, progress);
+            refusal = removedFlags(installer, spec, target, progress);
         }
         if (refusal.isEmpty() && from.isPresent()) {
             refusal = lowDiskSpace(cluster, view);
@@ -170,12 +169,13 @@ public record RolloutService(AppContext app, ChangeService changes) {
     }
 
     /// Also finds the target's binaries, so that a version that does not exist fails here.
-    public Optional<Refuse> removedFlags(
-            ManagedSpec spec, EtcdVersion target, ProgressListener progress)
+    public static Optional<Refuse> removedFlags(
+            EtcdInstaller installer,
+            ManagedSpec spec,
+            EtcdVersion target,
+            ProgressListener progress)
             throws IOException, InterruptedException {
-        var known =
-                new FlagNames(
-                        target, new KnownFlags(app.machine()).of(app.binaries(target, progress)));
+        var known = new FlagNames(target, installer.flags(target, progress));
         var removed =
                 spec.etcd().flags().keySet().stream()
                         .sorted()
@@ -210,7 +210,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
             var needed = FREE_BYTES_MIN + host.answered().map(status -> status.dbSize()).orElse(0L);
             var free =
                     cluster.hosts()
-                            .inspect(host.spec(), AppContext.PROBE_TIMEOUT)
+                            .inspect(host.spec(), Cluster.PROBE_TIMEOUT)
                             .map(facts -> facts.freeBytes())
                             .orElse(-1L);
             if (free >= 0 && free < needed) {
@@ -263,7 +263,7 @@ public record RolloutService(AppContext app, ChangeService changes) {
         if (apply.preview().steps().isEmpty() && apply.preview().end() instanceof Refuse) {
             return apply;
         }
-        var view = cluster.observe(desired, AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(desired, Cluster.PROBE_TIMEOUT);
         var drifted =
                 memberHosts(view).stream().filter(host -> !host.flagDrift().isEmpty()).findFirst();
         if (drifted.isEmpty() || view.voters().size() < VOTERS_MIN || !view.quorum().held()) {

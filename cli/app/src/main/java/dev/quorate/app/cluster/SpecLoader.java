@@ -2,13 +2,17 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.host.HostsCheck;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.UpgradePath;
-import dev.quorate.manager.release.install.KnownFlags;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.HostSpec;
@@ -29,47 +33,48 @@ import java.util.Optional;
 ///
 /// Hosts are checked against this machine. Flags are checked against the spec's etcd version,
 /// because etcd exits at once on an unknown flag.
-public record SpecLoader(AppContext app, ProgressListener progress) {
+public record SpecLoader(
+        Clusters clusters, LocalHostAllocator localHosts, EtcdInstaller installer) {
 
     /// Reads the spec of a restored cluster, which inherits omitted settings from its source.
-    public ManagedSpec readForRestore(Path file, Optional<ClusterSpec> source)
+    public ManagedSpec readForRestore(
+            Path file, Optional<ClusterSpec> source, ProgressListener progress)
             throws IOException, InterruptedException {
-        var reader = LocalHostAllocator.reader(app);
-        var spec = read(file, source.map(reader::inheriting).orElse(reader), List.of());
-        if (!(spec instanceof ManagedSpec managed)) {
+        var reader = localHosts.reader();
+        var spec = read(file, source.map(reader::inheriting).orElse(reader), List.of(), progress);
+        if (!spec.can(Capability.PROVISION)) {
             throw notApplicable(
                     "%s describes an external cluster, which Quorate cannot create".formatted(file),
                     "use --to-file instead, and restore the file as `quorate dr runbook`"
                             + " describes");
         }
-        return managed;
+        return spec.requireManaged();
     }
 
     /// Reads the spec of a new managed or external cluster.
-    public ClusterSpec readAny(Path file) throws IOException, InterruptedException {
-        return read(file, LocalHostAllocator.reader(app), List.of());
+    public ClusterSpec readAny(Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return read(file, localHosts.reader(), List.of(), progress);
     }
 
     /// Reads a changed spec and checks that it can be applied to the existing cluster.
-    public ClusterSpec readChange(Path file, Cluster cluster)
+    public ClusterSpec readChange(Path file, Cluster cluster, ProgressListener progress)
             throws IOException, InterruptedException {
-        var desired = readMove(file, cluster);
-        return desired instanceof ManagedSpec managed
-                ? withOccupiedHosts(file, managed, cluster)
+        var desired = readMove(file, cluster, progress);
+        return cluster.can(Capability.PROVISION)
+                ? withOccupiedHosts(file, desired.requireManaged(), cluster)
                 : desired;
     }
 
     /// Like [#readChange], but allows any change of the hosts, because all members are replaced.
-    public ClusterSpec readMove(Path file, Cluster cluster)
+    public ClusterSpec readMove(Path file, Cluster cluster, ProgressListener progress)
             throws IOException, InterruptedException {
         var current = cluster.spec();
         var loaded =
-                read(
-                        file,
-                        LocalHostAllocator.reader(app).withCurrentSpec(current),
-                        current.hosts());
+                read(file, localHosts.reader().withCurrentSpec(current), current.hosts(), progress);
         var desired =
-                app.checkSharing(app.clusters().keepingAssignedStore(loaded, current), progress);
+                clusters.checkSharing(
+                        clusters.registry().keepingAssignedStore(loaded, current), progress);
         if (!desired.name().equals(current.name())) {
             throw notApplicable(
                     "%s describes cluster \"%s\", not \"%s\""
@@ -77,20 +82,16 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                     "quorate cluster plan -c %s -f %s"
                             .formatted(desired.name(), ShellText.quoted(file.toString())));
         }
-        if (desired.external().isPresent() != cluster.isExternal()) {
+        if (!desired.mode().equals(current.mode())) {
             throw notApplicable(
                     "cannot switch between a managed and an external cluster: %s must %s spec.external"
-                            .formatted(file, cluster.isExternal() ? "have" : "not have"),
+                            .formatted(
+                                    file, cluster.can(Capability.PROVISION) ? "not have" : "have"),
                     "start from a copy of " + cluster.state().specFile());
         }
-        var versions = cluster.memberVersions();
-        if (desired instanceof ManagedSpec next
-                && current instanceof ManagedSpec now
-                && (versions.byMember().isEmpty()
-                        ? !next.version().equals(now.version())
-                        : versions.lacks(next.version()))) {
-            var refusal = UpgradePath.notByApplying(next, versions.highest(now), file);
-            throw notApplicable(refusal.problem(), refusal.remedy());
+
+        if (cluster.can(Capability.PROVISION)) {
+            requireSameVersion(file, desired.requireManaged(), cluster);
         }
         return desired;
     }
@@ -102,7 +103,7 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
         if (desired.hosts().containsAll(current.hosts())) {
             return desired;
         }
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var hosts = new ArrayList<>(desired.hosts());
         var changed = new ArrayList<String>();
         for (var at : view.hosts()) {
@@ -114,7 +115,7 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
             hosts.add(at.spec().asDraining());
             // The stored spec is invalid if another host took over the name, address, ports or
             // directory.
-            if (new SpecReader(app.managerState().store())
+            if (new SpecReader(clusters.managerState().store())
                             .readStored("", SpecWriter.yaml(desired.withHosts(hosts)))
                     instanceof SpecResult.Invalid) {
                 changed.add(hosts.removeLast().name());
@@ -130,7 +131,8 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
         return desired.withHosts(hosts);
     }
 
-    private ClusterSpec read(Path file, SpecReader reader, List<HostSpec> existingHosts)
+    private ClusterSpec read(
+            Path file, SpecReader reader, List<HostSpec> existingHosts, ProgressListener progress)
             throws IOException, InterruptedException {
         var spec = reader.read(file).orThrow();
         var problems = new HostsCheck(file).problems(spec.hosts(), existingHosts);
@@ -142,10 +144,11 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
                     "backups will be uploaded unencrypted over HTTP; use an https endpoint"
                             + " or set backup.encryption.recipients");
         }
-        if (!(spec instanceof ManagedSpec managed) || managed.etcd().flags().isEmpty()) {
+        if (spec.desiredSettings().filter(etcd -> !etcd.flags().isEmpty()).isEmpty()) {
             return spec;
         }
-        var flags = new KnownFlags(app.machine()).of(app.binaries(managed.version(), progress));
+        ManagedSpec managed = spec.requireManaged();
+        var flags = installer.flags(managed.version(), progress);
         return reader.withKnownFlags(new FlagNames(managed.version(), flags)).read(file).orThrow();
     }
 
@@ -160,5 +163,27 @@ public record SpecLoader(AppContext app, ProgressListener progress) {
 
     private static OperatorException notApplicable(String problem, String remedy) {
         return ErrorCode.SPEC_NOT_APPLICABLE.error(problem, remedy);
+    }
+
+    private static void requireSameVersion(Path file, ManagedSpec desired, Cluster cluster)
+            throws IOException {
+        ManagedSpec current = cluster.managedSpec();
+        MemberVersions versions = cluster.memberVersions();
+        boolean changed =
+                versions.byMember().isEmpty()
+                        ? !desired.version().equals(current.version())
+                        : versions.lacks(desired.version());
+        if (changed) {
+            var refusal = UpgradePath.notByApplying(desired, versions.highest(current), file);
+            throw notApplicable(refusal.problem(), refusal.remedy());
+        }
+    }
+
+    /// Checks the servers that a file adds or changes; see [ServerCheck#requireLogins].
+    public void requireLogins(
+            ClusterSpec desired, Path file, ClusterSpec current, ProgressListener progress)
+            throws InterruptedException {
+        new ServerCheck(clusters, installer, new Servers(desired, file))
+                .requireLogins(current, progress);
     }
 }

@@ -1,24 +1,27 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.Thresholds;
 import dev.quorate.backup.format.CompressionLibrary;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.local.PortChooser;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
 /// Checks whether this machine can run etcd clusters. Makes no lasting changes.
-public record Doctor(AppContext app) {
+public record Doctor(Clusters clusters, Machine machine, PortChooser ports, InstantSource clock) {
     /// The programs that a member's start guard script runs.
     private static final List<String> PROGRAMS =
             List.of(
@@ -41,8 +44,8 @@ public record Doctor(AppContext app) {
 
     /// Runs all checks. The state directory does not have to exist.
     public Report run() throws IOException, InterruptedException {
-        var releases = app.releases();
-        var ports = app.ports();
+        var releases = EtcdReleases.on(machine);
+
         var results = new ArrayList<CheckResult>();
         var version = Runtime.version();
         results.add(
@@ -51,13 +54,13 @@ public record Doctor(AppContext app) {
                         "%s, %s".formatted(version, System.getProperty("java.vendor"))));
         results.add(nativeLibrary());
         results.add(EtcdCheck.run(releases));
-        results.addAll(new StateDirectoryCheck(app.stateRoot(), app.clock()).run());
+        results.addAll(new StateDirectoryCheck(clusters.stateRoot(), clock).run());
         results.add(freePorts(ports));
         results.add(openFiles());
         results.add(
                 Thresholds.programs(
                         PROGRAMS, PROGRAMS.stream().filter(name -> !present(name)).toList()));
-        results.addAll(StoreCheck.run(app));
+        results.addAll(StoreCheck.run(clusters));
         return new Report(results, CheckStatus.worst(results));
     }
 
@@ -102,7 +105,7 @@ public record Doctor(AppContext app) {
     }
 
     private boolean present(String program) {
-        return Arrays.stream(app.variables().getOrDefault("PATH", "").split(":", -1))
+        return Arrays.stream(machine.environment().getOrDefault("PATH", "").split(":", -1))
                 .filter(directory -> !directory.isEmpty())
                 .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
     }

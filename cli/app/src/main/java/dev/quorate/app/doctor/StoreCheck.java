@@ -1,7 +1,7 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
@@ -25,12 +25,12 @@ final class StoreCheck {
 
     private StoreCheck() {}
 
-    static List<CheckResult> run(AppContext app) {
+    static List<CheckResult> run(Clusters clusters) {
         var buckets = new LinkedHashMap<String, CheckResult>();
         try {
             for (var spec :
-                    Files.isDirectory(app.stateRoot())
-                            ? app.clusters().specs()
+                    Files.isDirectory(clusters.stateRoot())
+                            ? clusters.registry().specs()
                             : List.<ClusterSpec>of()) {
                 if (spec.backup().store().orElse(null) instanceof StoreAddress.S3 store) {
                     buckets.computeIfAbsent(

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /// Reads the SSH host keys of servers and records them as trusted.
 ///
 /// @param option selects these hosts in a `host trust` command
-public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
+public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) {
     /// How the key that a host presents compares with the recorded keys.
     public enum Status {
         TRUSTED,
@@ -76,7 +76,7 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
     }
 
     private Item scan(HostSpec host) {
-        var connection = new SshConnection(host, app.sshRoot(), option);
+        var connection = new SshConnection(host, clusters.sshRoot(), option);
         var file = connection.knownHosts().toString();
         try {
             var offer = HostKey.offeredBy(connection);
@@ -144,12 +144,12 @@ public record HostTrust(AppContext app, List<HostSpec> hosts, String option) {
     }
 
     private void record(HostKey key, Path file) throws IOException, InterruptedException {
-        var store = app.managerState().stateStore();
+        var store = clusters.managerState().stateStore();
         if (!store.shared() || !file.equals(store.files(ManagerState.KNOWN_HOSTS))) {
             key.recordIn(file);
             return;
         }
-        try (var _ = app.managerState().lock()) {
+        try (var _ = clusters.managerState().lock()) {
             store.changeFiles(
                     ManagerState.KNOWN_HOSTS,
                     () -> {

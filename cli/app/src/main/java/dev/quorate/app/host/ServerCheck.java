@@ -6,13 +6,16 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 
@@ -28,7 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Checks whether the servers of a spec can run members. Makes no lasting changes.
-public record ServerCheck(AppContext app, Servers servers) {
+public record ServerCheck(Clusters clusters, EtcdInstaller installer, Servers servers) {
     private static final int THREADS_MAX = 32;
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(20);
 
@@ -74,12 +77,15 @@ public record ServerCheck(AppContext app, Servers servers) {
     /// cluster, so only the access to them is checked.
     public Report run() throws IOException {
         var spec = servers.spec();
-        if (spec.external().isPresent()) {
+        if (!spec.can(Capability.PROVISION)) {
             var probes =
                     spec.accessibleHosts().stream()
                             .map(host ->
                                     new ServerProbe(
-                                            host, servers.connect(app, host), spec.name(), false))
+                                            host,
+                                            servers.connect(clusters, host),
+                                            spec.name(),
+                                            false))
                             .toList();
             each(probes, ServerProbe::logIn);
             var items =
@@ -144,7 +150,7 @@ public record ServerCheck(AppContext app, Servers servers) {
                                     old.name().equals(host.name())
                                             && old.ssh().equals(host.ssh()))) {
                 try {
-                    var _ = servers.connect(app, host).run("true", List.of(), LOGIN_TIMEOUT);
+                    var _ = servers.connect(clusters, host).run("true", List.of(), LOGIN_TIMEOUT);
                 } catch (ConnectException silent) {
                     progress.warning("host %s: %s".formatted(host.name(), silent.getMessage()));
                 } catch (IOException failed) {
@@ -181,8 +187,8 @@ public record ServerCheck(AppContext app, Servers servers) {
         }
         // A missing binary must not stop the operation after a learner was added.
         for (var platform : targets.stream().map(ServerProbe::platform).distinct().toList()) {
-            if (!platform.equals(app.machine().platform())) {
-                app.binaries(servers.spec().requireManaged().version(), platform, progress);
+            if (!platform.equals(Machine.current().platform())) {
+                installer.binaries(servers.spec().requireManaged().version(), platform, progress);
             }
         }
         progress.note(
@@ -197,7 +203,7 @@ public record ServerCheck(AppContext app, Servers servers) {
                 .map(host ->
                         new ServerProbe(
                                 host,
-                                servers.connect(app, host),
+                                servers.connect(clusters, host),
                                 servers.spec().name(),
                                 target.test(host)))
                 .toList();
@@ -205,7 +211,7 @@ public record ServerCheck(AppContext app, Servers servers) {
 
     private Report report(List<ServerProbe> probes) throws IOException {
         var cluster = servers.spec().name();
-        var state = app.managerState().cluster(cluster);
+        var state = clusters.managerState().cluster(cluster);
         var uid =
                 state.isPresent()
                         ? Optional.of(state.get().record().uid())

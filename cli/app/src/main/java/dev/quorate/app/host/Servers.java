@@ -2,9 +2,10 @@ package dev.quorate.app.host;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.host.ssh.SshConnection;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -22,28 +23,28 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
     /// Reads a spec file, or else the spec of a cluster.
     ///
     /// @throws OperatorException if the spec has no servers
-    public static Servers read(AppContext app, @Nullable Path file, @Nullable String cluster)
+    public static Servers read(Clusters clusters, @Nullable Path file, @Nullable String cluster)
             throws IOException {
         Servers servers;
         if (file != null) {
             servers =
                     new Servers(
-                            new SpecReader(app.managerState().store()).readStored(file).orThrow(),
+                            new SpecReader(clusters.managerState().store())
+                                    .readStored(file)
+                                    .orThrow(),
                             file);
         } else {
-            try (var opened = app.open(cluster)) {
+            try (var opened = clusters.open(cluster)) {
                 servers = new Servers(opened.spec(), null);
             }
         }
         if (servers.hosts().isEmpty()
-                && servers.spec
-                        .external()
-                        .filter(external -> !external.hosts().isEmpty())
-                        .isEmpty()) {
+                && (servers.spec.can(Capability.PROVISION)
+                        || servers.spec.accessibleHosts().isEmpty())) {
             throw ErrorCode.USAGE.error(
                     "cluster \"%s\" has no hosts that are reached over SSH"
                             .formatted(servers.spec.name()),
-                    servers.spec.external().isPresent()
+                    !servers.spec.can(Capability.PROVISION)
                             ? "quorate cluster adopt %s --ssh USER@HOST  # adds hosts"
                                     .formatted(servers.spec.name())
                             : "quorate doctor  # checks this machine");
@@ -60,7 +61,7 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
         return file == null ? "-c " + spec.name() : "-f " + ShellText.quoted(file.toString());
     }
 
-    SshConnection connect(AppContext app, HostSpec host) {
-        return new SshConnection(host, app.sshRoot(), option());
+    SshConnection connect(Clusters clusters, HostSpec host) {
+        return new SshConnection(host, clusters.sshRoot(), option());
     }
 }

@@ -10,22 +10,20 @@ import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Lists the backup store of a cluster, and finds the objects that were deleted outside Quorate.
-public record InventoryService(ManagerState managerState, Cluster cluster, InstantSource clock) {
+public record InventoryService(StoreOpener stores, Cluster cluster) {
     /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
     ///
     /// @throws OperatorException if the store is unreachable
@@ -41,21 +39,21 @@ public record InventoryService(ManagerState managerState, Cluster cluster, Insta
 
     private StoreInventory scanOnce() throws IOException {
         var key = cluster.pki().signer().verifyingKey();
-        try (var opened = ClusterStore.open(managerState, cluster)) {
+        try (var opened = ClusterStore.open(stores, cluster)) {
             var baseline =
                     StoreInventory.Baseline.read(cluster.state(), opened.address().identity());
             // Take the time first: objects that are uploaded during the listing may be missing from
             // it.
-            var listedAt = clock.instant();
+            var listedAt = cluster.clock().instant();
             var all = StoredHistory.read(opened.repository(), opened.log(cluster), key);
             var own = new OwnHistory(cluster.state(), opened.address().identity());
-            HistoryFindings.update(own, all, listedAt, clock);
+            HistoryFindings.update(own, all, listedAt, cluster.clock());
             var history = Branches.of(all).seenFrom(own.lastLineage());
             var catalog = history.backups();
             var log = history.log();
             var chain = new RestorableCatalog(catalog, log, Optional.of(key)).newest();
             // An external cluster is restored to a file.
-            int members = cluster.spec().managed().map(ManagedSpec::members).orElse(0);
+            int members = cluster.spec().desiredMembers().orElse(0);
             var restore =
                     chain.isPresent()
                             ? estimateRestoreTime(chain.get(), opened, members)
@@ -71,7 +69,7 @@ public record InventoryService(ManagerState managerState, Cluster cluster, Insta
     private Optional<Duration> estimateRestoreTime(
             RestoreChain chain, ClusterStore from, int members) {
         var estimate =
-                RestoreRates.read(managerState.root())
+                RestoreRates.read(cluster.managerState().root())
                         .estimate(chain, from.address().toString(), members);
         return estimate.firstGuess() ? Optional.empty() : Optional.of(estimate.phases().total());
     }
@@ -91,9 +89,10 @@ public record InventoryService(ManagerState managerState, Cluster cluster, Insta
         }
     }
 
-    /// Returns the current lineage if the cluster lost the history before it.
+    /// Returns the current lineage if the cluster lost all or part of the history before it.
     public Optional<CurrentLineage> afterLostHistory() throws IOException {
-        return CurrentLineage.read(cluster.state()).filter(lineage -> lineage.lost().isPresent());
+        return CurrentLineage.read(cluster.state())
+                .filter(lineage -> lineage.lost().isPresent() || lineage.previous().isPresent());
     }
 
     /// Returns the mismatches in the last scan that no operator has accepted.

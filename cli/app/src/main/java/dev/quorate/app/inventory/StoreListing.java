@@ -5,7 +5,7 @@ import dev.quorate.app.inventory.BackupTimeline.Drill;
 import dev.quorate.app.inventory.BackupTimeline.Gap;
 import dev.quorate.app.inventory.BackupTimeline.Lineage;
 import dev.quorate.app.inventory.BackupTimeline.Snapshot;
-import dev.quorate.app.status.BackupStatus;
+import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.log.LogCatalog;

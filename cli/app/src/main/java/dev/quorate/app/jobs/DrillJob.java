@@ -4,11 +4,11 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
@@ -18,9 +18,10 @@ import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.SecondaryStatus;
+import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
-import dev.quorate.manager.control.OperationListener;
+import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
@@ -30,6 +31,7 @@ import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Optional;
@@ -46,7 +48,9 @@ public final class DrillJob implements Job {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final int MEMBERS = 1;
 
-    private final AppContext app;
+    private final Repositories repositories;
+    private final PortChooser ports;
+    private final InstantSource clock;
     private final Function<BackupScope, DrillService> services;
     private final ClusterReconciler.Binaries binaries;
     private final AgeIdentities identities;
@@ -54,12 +58,16 @@ public final class DrillJob implements Job {
 
     /// @param identities decrypt encrypted backups
     public DrillJob(
-            AppContext app,
+            Repositories repositories,
+            PortChooser ports,
+            InstantSource clock,
             Function<BackupScope, DrillService> services,
             ClusterReconciler.Binaries binaries,
             AgeIdentities identities) {
         this.services = services;
-        this.app = app;
+        this.repositories = repositories;
+        this.ports = ports;
+        this.clock = clock;
         this.binaries = binaries;
         this.identities = identities;
     }
@@ -147,7 +155,7 @@ public final class DrillJob implements Job {
         }
         var drills = SecondaryStatus.Drills.read(state, secondary.get());
         var copy = SecondaryStatus.read(state, secondary.get());
-        var oldest = app.clock().instant().minus(SecondaryStatus.LAG_MAX);
+        var oldest = clock.instant().minus(SecondaryStatus.LAG_MAX);
         if (drills.last() || copy.currentAsOf().filter(oldest::isBefore).isEmpty()) {
             return runDrill(task, Optional.empty());
         }
@@ -169,7 +177,8 @@ public final class DrillJob implements Job {
     private Outcome runDrill(Task task, Optional<StoreAddress> store)
             throws IOException, InterruptedException {
         try (var scope =
-                BackupScope.openForWriting(app, task.cluster().name(), store)
+                repositories
+                        .openForWriting(task.cluster().name(), store)
                         .withIdentities(identities)) {
             var finished =
                     task.interruptedAt().isPresent()
@@ -180,7 +189,7 @@ public final class DrillJob implements Job {
                 return outcome(finished.get(), Optional.empty());
             }
             requireBackup(task.cluster());
-            var clock = app.clock();
+
             var drills = services.apply(scope);
             var plan = drills.plan(new RestoreTarget.Latest(), ProgressListener.NONE);
             task.begin().begin();
@@ -191,7 +200,7 @@ public final class DrillJob implements Job {
                             new DrillRunner.Settings(
                                     MEMBERS,
                                     drills.binaries(plan, binaries),
-                                    app.ports(),
+                                    ports,
                                     ClusterReconciler.USER,
                                     BuildVersion.read(),
                                     TIMEOUT,
@@ -204,7 +213,7 @@ public final class DrillJob implements Job {
             drills.record(plan, drill);
             if (store.isPresent()) {
                 // `dr status` reads the history there.
-                try (var primary = ClusterStore.open(app.managerState(), task.cluster())) {
+                try (var primary = ClusterStore.open(repositories.stores(), task.cluster())) {
                     DrillRecords.open(primary.store(), scope.name())
                             .record(drill, task.cluster().pki().signer());
                 }

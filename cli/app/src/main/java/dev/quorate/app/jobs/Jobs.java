@@ -10,8 +10,11 @@ import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.schedule.ScheduleRunner;
 import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -32,31 +35,43 @@ public final class Jobs {
     private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
 
     private final ManagerState managerState;
-    private final InstantSource clock;
+    private final ClusterConnector connector;
+    private final StoreOpener stores;
     private final Map<JobType, Job> byType;
 
     /// Limits concurrent scans. The daemon scans all clusters at startup, and each catalog takes
     /// memory.
     private final Semaphore scans = new Semaphore(4);
 
-    public Jobs(ManagerState managerState, InstantSource clock, Map<JobType, Job> byType) {
+    public Jobs(
+            ManagerState managerState,
+            ClusterConnector connector,
+            StoreOpener stores,
+            Map<JobType, Job> byType) {
         this.managerState = managerState;
-        this.clock = clock;
+        this.connector = connector;
+        this.stores = stores;
         this.byType = Map.copyOf(byType);
     }
 
     /// @param drill the only job that receives age identities
-    public static Jobs all(ManagerState managerState, InstantSource clock, DrillJob drill) {
+    public static Jobs all(
+            ManagerState managerState,
+            ClusterConnector connector,
+            StoreOpener stores,
+            DrillJob drill) {
+        InstantSource clock = connector.clock();
         return new Jobs(
                 managerState,
-                clock,
+                connector,
+                stores,
                 Map.of(
                         JobType.SNAPSHOT,
-                        new SnapshotJob(managerState, clock),
+                        new SnapshotJob(stores, clock),
                         JobType.RETENTION,
-                        new PruneJob(managerState, clock),
+                        new PruneJob(stores, clock),
                         JobType.VERIFICATION,
-                        new VerificationJob(managerState, clock),
+                        new VerificationJob(stores, clock),
                         JobType.DEFRAG,
                         new DefragJob(clock),
                         JobType.DRILL,
@@ -65,7 +80,7 @@ public final class Jobs {
 
     ScheduleRunner runner(Cluster cluster, JobType type, String user) {
         return new ScheduleRunner(
-                cluster, type, Objects.requireNonNull(byType.get(type)), user, clock);
+                cluster, type, Objects.requireNonNull(byType.get(type)), user, connector.clock());
     }
 
     /// Returns a job's schedule, or empty if the job is not to run for this cluster.
@@ -73,7 +88,7 @@ public final class Jobs {
         if (!byType.containsKey(type) || state.record().state() != State.ACTIVE) {
             return Optional.empty();
         }
-        try (var cluster = Cluster.open(managerState, state, clock)) {
+        try (var cluster = connector.open(managerState, state)) {
             return new ScheduleRecords(state).schedule(type, cluster.spec());
         }
     }
@@ -112,12 +127,13 @@ public final class Jobs {
             return;
         }
         try {
-            if (cluster.isExternal() && StoreInventory.read(cluster.state()).isEmpty()) {
-                try (var store = ClusterStore.open(managerState, cluster)) {
+            if (!cluster.can(Capability.PROVISION)
+                    && StoreInventory.read(cluster.state()).isEmpty()) {
+                try (var store = ClusterStore.open(stores, cluster)) {
                     EarlierRuns.record(cluster, store);
                 }
             }
-            var _ = new InventoryService(managerState, cluster, clock).scan();
+            var _ = new InventoryService(stores, cluster).scan();
         } finally {
             scans.release();
         }

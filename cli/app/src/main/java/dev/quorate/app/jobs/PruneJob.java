@@ -6,18 +6,18 @@ import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
-import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.backup.store.StoreOpener;
 
 import java.io.IOException;
 import java.time.InstantSource;
 
 /// Applies the retention policy, as `backup prune` does. If more than half of the backups have
 /// expired, it removes them over several runs and reports a warning.
-record PruneJob(ManagerState managerState, InstantSource clock) implements Job {
+record PruneJob(StoreOpener stores, InstantSource clock) implements Job {
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
         var cluster = task.cluster();
-        try (var opened = ClusterStore.open(managerState, cluster)) {
+        try (var opened = ClusterStore.open(stores, cluster)) {
             opened.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             var pruner =

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.backup.schedule.JobType;
@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,7 +29,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /// Lists, pauses, resumes and runs the scheduled jobs of a cluster. No daemon is required.
-public record ScheduleService(AppContext app, JobSource jobs) {
+public record ScheduleService(Clusters clusters, InstantSource clock, JobSource jobs) {
     /// Creates the jobs when one is run.
     public interface JobSource {
         Jobs create(ProgressListener progress) throws IOException;
@@ -61,10 +62,10 @@ public record ScheduleService(AppContext app, JobSource jobs) {
 
     /// Lists the schedules, each with at most `runs` of its most recent runs.
     public Listing list(@Nullable String clusterName, int runs) throws IOException {
-        try (var cluster = app.open(clusterName)) {
+        try (var cluster = clusters.open(clusterName)) {
             var records = new ScheduleRecords(cluster.state());
             var history = records.runs();
-            var now = app.clock().instant();
+            var now = clock.instant();
             var items =
                     records.schedules(cluster.spec()).stream()
                             .map(schedule -> ScheduleInfo.of(schedule, history, runs, now))
@@ -76,14 +77,14 @@ public record ScheduleService(AppContext app, JobSource jobs) {
     /// Returns the next `count` runs of one schedule, or of each if `name` is null.
     public ResultJson.Items<Upcoming> next(
             @Nullable String clusterName, @Nullable String name, int count) throws IOException {
-        try (var cluster = app.open(clusterName)) {
+        try (var cluster = clusters.open(clusterName)) {
             var schedules =
                     name == null
                             ? new ScheduleRecords(cluster.state()).schedules(cluster.spec())
                             : List.of(find(cluster, name));
             var runs = new ArrayList<Upcoming>();
             for (var schedule : schedules) {
-                var at = schedule.nextAfter(app.clock().instant());
+                var at = schedule.nextAfter(clock.instant());
                 for (int i = 0; i < count && at.isPresent(); i++) {
                     var local = at.get().atZone(schedule.cronSchedule().zone());
                     runs.add(
@@ -101,10 +102,10 @@ public record ScheduleService(AppContext app, JobSource jobs) {
 
     public Paused pause(String clusterName, String name, String reason, Caller caller)
             throws IOException {
-        try (var cluster = app.open(clusterName);
-                var _ = app.managerState().lock()) {
+        try (var cluster = clusters.open(clusterName);
+                var _ = clusters.managerState().lock()) {
             var schedule = find(cluster, name);
-            var pause = new SchedulePause.Pause(caller.user(), reason, app.clock().instant());
+            var pause = new SchedulePause.Pause(caller.user(), reason, clock.instant());
             new ScheduleRecords(cluster.state())
                     .write(schedule.kind(), schedule.pauseState().paused(pause));
             return new Paused(cluster.name(), schedule.kind().text(), true);
@@ -112,11 +113,11 @@ public record ScheduleService(AppContext app, JobSource jobs) {
     }
 
     public Resumed resume(String clusterName, String name) throws IOException {
-        try (var cluster = app.open(clusterName);
-                var _ = app.managerState().lock()) {
+        try (var cluster = clusters.open(clusterName);
+                var _ = clusters.managerState().lock()) {
             var schedule = find(cluster, name);
             var paused = schedule.pauseState().pause().isPresent();
-            var now = app.clock().instant();
+            var now = clock.instant();
             if (paused) {
                 new ScheduleRecords(cluster.state())
                         .write(schedule.kind(), schedule.pauseState().resumed(now));
@@ -138,7 +139,7 @@ public record ScheduleService(AppContext app, JobSource jobs) {
             Duration lockTimeout,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        try (var cluster = app.open(clusterName)) {
+        try (var cluster = clusters.open(clusterName)) {
             var type = find(cluster, name).kind();
             var jobs = this.jobs.create(progress);
             var run = jobs.runner(cluster, type, caller.user()).runNow(lockTimeout);

@@ -10,8 +10,8 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -21,11 +21,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Takes a snapshot, as `backup now` does.
-record SnapshotJob(ManagerState managerState, InstantSource clock) implements Job {
+record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
     @Override
     public Outcome run(Task task) throws IOException, InterruptedException {
         var cluster = task.cluster();
-        try (var opened = ClusterStore.open(managerState, cluster)) {
+        try (var opened = ClusterStore.open(stores, cluster)) {
             var finished =
                     task.interruptedAt().isPresent()
                             ? takenSince(opened, cluster, task.interruptedAt().get())

@@ -8,18 +8,18 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.schedule.Job;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.RepositoryCheck.LocalState;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
-import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
 
 /// Verifies a share of the stored data, as `backup verify --share` does.
-record VerificationJob(ManagerState managerState, InstantSource clock) implements Job {
+record VerificationJob(StoreOpener stores, InstantSource clock) implements Job {
     private static final int ALL_PERCENT = 100;
 
     @Override
@@ -31,7 +31,7 @@ record VerificationJob(ManagerState managerState, InstantSource clock) implement
                         .verification()
                         .map(VerificationSettings::sharePercent)
                         .orElse(ALL_PERCENT);
-        try (var opened = ClusterStore.open(managerState, cluster)) {
+        try (var opened = ClusterStore.open(stores, cluster)) {
             var key = cluster.pki().signer();
             task.begin().begin();
             var check =

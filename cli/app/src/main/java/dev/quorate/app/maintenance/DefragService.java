@@ -2,7 +2,6 @@ package dev.quorate.app.maintenance;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
@@ -30,7 +29,7 @@ public record DefragService(ChangeService changes, InstantSource clock) {
             Optional<Boolean> compact,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var full = view.alarms().containsKey(Alarm.NOSPACE);
         var compactTo =
                 compact.orElse(full) && view.leader().isPresent()
@@ -72,7 +71,7 @@ public record DefragService(ChangeService changes, InstantSource clock) {
         var archived = archived(cluster, clusterId);
         // An archive that is ahead of the cluster has the history from before a rollback.
         var limit =
-                archived > cluster.observe(AppContext.PROBE_TIMEOUT).revision()
+                archived > cluster.observe(Cluster.PROBE_TIMEOUT).revision()
                         ? 0
                         : Math.min(archived, revision);
         if (limit < revision) {

@@ -6,7 +6,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeService;
@@ -17,7 +16,8 @@ import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -52,7 +52,7 @@ public record LoadTestService(ChangeService changes) {
     public Plan plan(
             Cluster cluster, int rate, Duration duration, boolean failover, long externalQuota)
             throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var status = "quorate cluster status -c " + cluster.name();
         if (view.leader().isEmpty()) {
             throw ErrorCode.NO_QUORUM
@@ -70,9 +70,10 @@ public record LoadTestService(ChangeService changes) {
         }
         var growth = (Workload.KEYS + rate * duration.toSeconds() / 2) * PUT_BYTES;
         var quota =
-                cluster.spec() instanceof ManagedSpec spec
-                        ? spec.etcd().quotaBytes()
-                        : externalQuota;
+                cluster.spec()
+                        .desiredSettings()
+                        .map(ClusterSpec.EtcdSettings::quotaBytes)
+                        .orElse(externalQuota);
         var size =
                 view.answers().stream()
                         .mapToLong(
@@ -86,7 +87,7 @@ public record LoadTestService(ChangeService changes) {
                             .formatted(Text.size(size), QUOTA_PERCENT_MAX, Text.size(quota)),
                     "lower --rate or --duration%s\nquorate cluster defrag -c %s --compact  # or free space first"
                             .formatted(
-                                    cluster.isExternal()
+                                    !cluster.can(Capability.PROVISION)
                                             ? ", or give the real quota with --quota"
                                             : "",
                                     cluster.name()));
@@ -128,7 +129,7 @@ public record LoadTestService(ChangeService changes) {
         var expiry =
                 "The keys of the test expire within %s."
                         .formatted(Text.duration(Workload.LEASE_TTL));
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         var healthy =
                 view.voters().stream()
                         .filter(MemberView::healthy)
@@ -177,7 +178,7 @@ public record LoadTestService(ChangeService changes) {
     private String restartLeader(
             Cluster cluster, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        var leader = stoppableLeader(cluster, cluster.observe(AppContext.PROBE_TIMEOUT));
+        var leader = stoppableLeader(cluster, cluster.observe(Cluster.PROBE_TIMEOUT));
         var restart = new Intent.Restart(List.of(leader.host().orElseThrow().name()), true);
         // Waiting for another operation would make the quorum check stale.
         changes.apply(

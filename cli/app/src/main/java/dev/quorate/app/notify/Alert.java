@@ -3,8 +3,8 @@ package dev.quorate.app.notify;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.Text;
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Incident;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Incident;
 
 import java.time.Instant;
 import java.util.HexFormat;
@@ -24,7 +24,7 @@ public record Alert(
         Instant startsAt,
         Optional<Instant> endsAt) {
     static final Set<String> OWN_LABELS =
-            Set.of("alertname", "cluster", "condition", "severity", "subject");
+            Set.of("alertname", "cluster", "condition", "severity", "subject", "type");
 
     /// A message that a receiver rejects as too large would block all later ones.
     private static final int SUMMARY_MAX = 1000;
@@ -37,9 +37,10 @@ public record Alert(
             Map<String, String> extra,
             Instant now) {
         var labels = new TreeMap<>(extra);
-        labels.put("alertname", "Quorate" + condition.type().text());
+        labels.put("alertname", "Quorate" + condition.reason().text());
         labels.put("cluster", cluster);
-        labels.put("condition", condition.type().text());
+        labels.put("condition", condition.reason().text());
+        labels.put("type", condition.type().text());
         labels.put("severity", condition.severity().text());
         if (!condition.subject().isEmpty()) {
             labels.put("subject", condition.subject());

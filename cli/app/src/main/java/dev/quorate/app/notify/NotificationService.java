@@ -1,9 +1,10 @@
 package dev.quorate.app.notify;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,13 +12,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /// Sends a test alert to each channel.
-public record NotificationService(AppContext app) {
+public record NotificationService(Clusters clusters, InstantSource clock) {
     /// The outcome for one channel.
     public record Delivery(String channel, boolean delivered, Optional<String> error) {}
 
     /// Does not call the heartbeat URL, because a call would hide a missed RPO.
     public List<Delivery> test() throws IOException, InterruptedException {
-        var home = app.managerState().root();
+        var home = clusters.managerState().root();
         var config = DaemonConfig.read(home);
         if (config.channels().isEmpty()) {
             throw ErrorCode.CONFIG_INVALID.error(
@@ -30,7 +31,7 @@ public record NotificationService(AppContext app) {
         labels.putAll(Map.of("alertname", "QuorateTest", "severity", "info"));
         var summary =
                 Map.of("summary", "test from quorate daemon notify-test; no action is needed");
-        var now = app.clock().instant();
+        var now = clock.instant();
         var alert = new Alert(labels, summary, now, Optional.empty());
         var deliveries = new ArrayList<Delivery>();
         for (var channel : config.channels()) {
@@ -39,7 +40,7 @@ public record NotificationService(AppContext app) {
                 channel.send(alert, now);
                 // Alertmanager would not forward an alert that ends at once. There, it expires.
                 if (!(channel instanceof Channel.Alertmanager)) {
-                    channel.send(alert.endingAt(app.clock().instant()), now);
+                    channel.send(alert.endingAt(clock.instant()), now);
                 }
             } catch (IOException failed) {
                 error = Optional.of(String.valueOf(failed.getMessage()));

@@ -19,22 +19,20 @@ import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
-import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /// Finds the current state of a cluster in its backups, where another snapshot would add nothing.
-record ArchivedState(
-        Cluster cluster, BackupScope scope, InstantSource clock, ProgressListener progress) {
+record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progress) {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     /// Twice the default flush interval. The archive of a busy cluster is always slightly behind.
@@ -47,7 +45,7 @@ record ArchivedState(
     /// backup qualifies, because retention keeps only the segments after the newest one for good.
     Optional<RestoreChain> find(ClusterView view) throws IOException, InterruptedException {
         var endpoint = SourceSelector.order(view, cluster.name()).getFirst().endpoint();
-        try (var etcd = new GrpcWatchClient(cluster.credentials())) {
+        try (var etcd = cluster.etcd().newWatchClient()) {
             var now = etcd.revision(endpoint, CALL_TIMEOUT);
             var incarnation = cluster.record().incarnation();
             return find(
@@ -76,11 +74,11 @@ record ArchivedState(
                         .filter(backup -> backup.manifest().revision() <= revision);
         // Without an archiver, a new snapshot is the only check of the lineage of an external
         // cluster.
-        if (base.isEmpty() || (cluster.isExternal() && !streaming(lineage))) {
+        if (base.isEmpty() || (!cluster.can(Capability.GUARD_HISTORY) && !streaming(lineage))) {
             return Optional.empty();
         }
         if (base.get().manifest().revision() < revision) {
-            Deadline.after(ARCHIVE_WAIT)
+            Deadline.after(ARCHIVE_WAIT, cluster.clock())
                     .await(POLL_INTERVAL, () -> !streaming(lineage) || archived(lineage, revision));
         }
         var chain =
@@ -98,7 +96,7 @@ record ArchivedState(
     }
 
     private boolean streaming(LineageId lineage) throws IOException {
-        return ArchiverHeartbeat.follows(cluster.state(), lineage, clock.instant());
+        return ArchiverHeartbeat.follows(cluster.state(), lineage, cluster.clock().instant());
     }
 
     private boolean archived(LineageId lineage, long revision) throws IOException {

@@ -1,9 +1,10 @@
 package dev.quorate.app.recovery;
 
-import dev.quorate.app.status.ClusterStatus;
+import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.SshTarget;
@@ -23,9 +24,10 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
     /// Returns the spec with the size and the version of the running cluster. The size is never
     /// reduced, because a member may be missing only until it is replaced.
     ClusterSpec alignedSpec() {
-        if (!(status.spec() instanceof ManagedSpec spec) || !status.confirmed()) {
+        if (!cluster.can(Capability.PROVISION) || !status.confirmed()) {
             return status.spec();
         }
+        ManagedSpec spec = status.spec().requireManaged();
         var voters = Math.min(status.quorum().voters(), spec.hosts().size());
         return status.members().stream()
                 .flatMap(member -> member.version().flatMap(EtcdVersion::reported).stream())
@@ -70,9 +72,10 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
     /// @param later a trusted `cluster.json` that is newer than the escrow
     List<String> warnings(Optional<ClusterManifest> later) throws IOException {
         var warnings = new ArrayList<String>();
-        if (!(status.spec() instanceof ManagedSpec spec)) {
+        if (!cluster.can(Capability.PROVISION)) {
             return warnings;
         }
+        ManagedSpec spec = status.spec().requireManaged();
         for (var member : status.members()) {
             if (member.host().isEmpty()) {
                 warnings.add(

@@ -3,28 +3,21 @@ package dev.quorate.app.recovery;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.cluster.ChangeService;
-import dev.quorate.app.host.ExternalBinaries;
+import dev.quorate.app.cluster.RolloutService;
 import dev.quorate.app.recovery.InPlacePlanner.Options;
-import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.backup.catalog.LineageManifest;
-import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.LineageOrigin;
-import dev.quorate.manager.control.CertificateValidity;
+import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -34,213 +27,57 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubeadm.KubeadmNode;
-import dev.quorate.restore.kubernetes.KubeClient;
-import dev.quorate.restore.node.NodeTarget;
 import dev.quorate.restore.node.Nodes;
-import dev.quorate.restore.statefulset.StatefulSetApi;
-import dev.quorate.restore.statefulset.StatefulSetTarget;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.nio.channels.ClosedByInterruptException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /// The cluster whose data one command replaces, as it was when the command began.
 ///
+/// @param nodes present if the target consists of nodes that Quorate reaches over SSH
 /// @param found the record before it was compared with the hosts
 /// @param stored the spec in the state directory
 /// @param spec the spec of the new members, apart from the version
 /// @param version the etcd version that the members last ran
 /// @param renewing whether Quorate's expired certificate is renewed with those of stopped nodes
 record InPlaceCluster(
-        InPlaceService service,
         Cluster handle,
         Options options,
         ProgressListener progress,
         DataTarget target,
+        Optional<Nodes> nodes,
         ClusterRecord found,
         ClusterRecord record,
         ClusterSpec stored,
         ClusterSpec spec,
         EtcdVersion version,
         boolean renewing) {
-    private static final Logger LOG = LoggerFactory.getLogger(InPlaceCluster.class);
-
-    static InPlaceCluster open(
-            InPlaceService service, Cluster cluster, Options options, ProgressListener progress)
-            throws IOException, InterruptedException {
-        var app = service.app();
-        app.managerState().sharing().requireStoppable(cluster.spec());
-        var found = cluster.record();
-        service.changes().awaitReady(cluster, options.timeouts().lock(), progress);
-        var stored = cluster.spec();
-        var nodes = Optional.<Nodes>empty();
-        var renewing = false;
-        if (stored.external().filter(at -> at.statefulSet().isEmpty()).isPresent()) {
-            ControlPlaneRebuild.Catalog catalog =
-                    () -> {
-                        try (var scope = options.openBackups(app, cluster.name())) {
-                            return scope.repository()
-                                    .controlPlaneFiles()
-                                    .list(scope.requireSigner());
-                        }
-                    };
-            var rebuild =
-                    new ControlPlaneRebuild(
-                            cluster,
-                            catalog,
-                            options.identities(),
-                            options.files(),
-                            app.clock().instant(),
-                            progress);
-            try (var _ = progress.task("Reading etcd's configuration on the nodes")) {
-                nodes = Optional.of(Nodes.read(cluster, app.stateRoot(), Optional.of(rebuild)));
-            }
-            renewing = rebuild.refreshClient(nodes.get().usable());
-        }
-        var view = observe(cluster, renewing);
-        var spec = new Relocation(app, cluster, view, progress).spec(options.specFile());
-        var run =
-                new ManagedTarget.Options(
-                        options.command(),
-                        options.caller().user(),
-                        options.timeouts().operation(),
-                        options.skipUnreachable(),
-                        progress.steps());
-        var statefulSet = spec.external().flatMap(ExternalSpec::statefulSet);
-        DataTarget target;
-        if (spec instanceof ManagedSpec managed) {
-            target = new ManagedTarget(cluster.context(), managed, run);
-        } else if (statefulSet.isPresent()) {
-            var api =
-                    StatefulSetApi.connect(statefulSet.get(), app.variables(), KubeClient.TIMEOUT);
-            target =
-                    new StatefulSetTarget(
-                            cluster,
-                            api,
-                            run,
-                            app.clock(),
-                            progress,
-                            id -> openLineage(app, cluster, id));
-        } else {
-            target = new NodeTarget(nodes.orElseThrow(), run, app.clock(), progress);
-        }
-        InPlaceCluster opened = null;
-        try {
-            var backedUp =
-                    QuorumStarter.hasQuorum(view) || statefulSet.isPresent()
-                            ? Set.<String>of()
-                            : backedUp(app, cluster, options);
-            var _ =
-                    DataReplacement.catchUp(
-                            cluster.state(), target.report(), target::report, backedUp);
-            if (cluster.record().state() != State.RESTORING) {
-                refuseIf(IncompleteLifecycle.of(cluster));
-            }
-            opened =
-                    new InPlaceCluster(
-                            service,
-                            cluster,
-                            options,
-                            progress,
-                            target,
-                            found,
-                            cluster.record(),
-                            stored,
-                            spec,
-                            target.version(),
-                            renewing);
-            return opened;
-        } finally {
-            if (opened == null) {
-                target.close();
-            }
-        }
-    }
-
-    /// Names the new lineage before its members start, so that a daemon with another state
-    /// directory continues in it. Such a daemon would otherwise report a rollback. The outage does
-    /// not wait for a slow store.
-    private static void openLineage(AppContext app, Cluster cluster, long clusterId)
-            throws InterruptedException {
-        Runnable open =
-                () -> {
-                    try (var scope =
-                            BackupScope.openForWriting(app, cluster.name(), Optional.empty())) {
-                        var record = cluster.record();
-                        var signer = cluster.pki().signer();
-                        var lineage = LineageId.of(clusterId, record.incarnation());
-                        scope.repository().requireOwner(record.uid(), signer.verifyingKey());
-                        scope.repository()
-                                .openLineage(
-                                        new LineageManifest(
-                                                lineage,
-                                                record.incarnation(),
-                                                lineage.clusterId(),
-                                                LineageOrigin.parse(record.origin()),
-                                                app.clock().instant()),
-                                        signer);
-                    } catch (OperatorException | IOException | InterruptedException failed) {
-                        // The backup after the restore reports the cause.
-                        LOG.debug("cannot open the lineage", failed);
-                    }
-                };
-        var _ = Thread.startVirtualThread(open).join(AppContext.PROBE_TIMEOUT);
-    }
-
-    /// Returns the replacements that have begun a lineage in the store. The hosts may have lost
-    /// every trace of them.
-    private static Set<String> backedUp(AppContext app, Cluster cluster, Options options)
-            throws IOException {
-        var created = cluster.record().createdAt();
-        try (var scope = BackupScope.openForReading(app, cluster.name(), options.store())) {
-            return scope
-                    .repository()
-                    .lineages(scope.trustedKey().orElseThrow())
-                    .manifests()
-                    .stream()
-                    .map(LineageManifest::token)
-                    .filter(token -> Incarnations.since(token, created))
-                    .collect(Collectors.toSet());
-        } catch (ClosedByInterruptException interrupted) {
-            throw interrupted;
-        } catch (OperatorException | IOException failed) {
-            // The table of sources reports the cause.
-            LOG.debug("cannot read the lineages", failed);
-            return Set.of();
-        }
-    }
-
-    AppContext app() {
-        return service.app();
+    /// Returns the rebuild of kubeadm nodes, if the target has nodes.
+    Optional<ControlPlaneRebuild> rebuild() {
+        return nodes.flatMap(Nodes::rebuild);
     }
 
     /// Plans the files of kubeadm nodes; see [ControlPlaneRebuild#plan].
     List<String> planFiles(Optional<Instant> point) throws IOException, InterruptedException {
-        return target instanceof NodeTarget nodes
-                ? nodes.nodes().rebuild().orElseThrow().plan(nodes.nodes().usable(), point)
-                : List.of();
+        if (nodes.isEmpty()) {
+            return List.of();
+        }
+        return rebuild().orElseThrow().plan(nodes.get().usable(), point);
     }
 
     boolean rebuildsAllNodes() {
-        return target instanceof NodeTarget nodes
-                && nodes.nodes().usable().stream()
+        return nodes.isPresent()
+                && nodes.get().usable().stream()
                         .allMatch(node -> node instanceof KubeadmNode at && at.empty());
     }
 
     /// Corrects an error that says that nothing was changed.
     OperatorException withWrittenFiles(OperatorException failed) {
-        var written =
-                target instanceof NodeTarget nodes
-                        ? nodes.nodes().rebuild().orElseThrow().written()
-                        : List.<String>of();
+        List<String> written = rebuild().map(ControlPlaneRebuild::written).orElse(List.of());
         return written.isEmpty()
                 ? failed
                 : failed.withUnchanged(
@@ -277,9 +114,9 @@ record InPlaceCluster(
     }
 
     /// Refuses invalid certificates first, because they make a running cluster look dead.
-    private static ClusterView observe(Cluster cluster, boolean renewing)
+    static ClusterView observe(Cluster cluster, boolean renewing)
             throws IOException, InterruptedException {
-        var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
         if (renewing) {
             return view;
         }
@@ -293,7 +130,7 @@ record InPlaceCluster(
         return view;
     }
 
-    private static void refuseIf(Optional<Refuse> decision) {
+    static void refuseIf(Optional<Refuse> decision) {
         if (decision.isPresent()) {
             throw decision.get().error();
         }
@@ -313,10 +150,7 @@ record InPlaceCluster(
     /// @param from the source that the operator has named
     void requireNoQuorum(ClusterView view, Optional<String> from)
             throws IOException, InterruptedException {
-        var nodes =
-                target instanceof NodeTarget external
-                        ? Optional.of(external.nodes())
-                        : Optional.<Nodes>empty();
+
         if (QuorumStarter.hasQuorum(view)) {
             var serving =
                     view.members().stream()
@@ -361,12 +195,13 @@ record InPlaceCluster(
     }
 
     /// Places the members of a new incarnation.
-    DataTarget.Layout layout(EtcdVersion restored) throws IOException, InterruptedException {
+    DataTarget.Layout layout(EtcdVersion restored, ClusterRegistry registry)
+            throws IOException, InterruptedException {
         var incarnation =
                 Incarnations.after(
                         record.incarnation(),
-                        app().clusters().incarnation(handle.name()),
-                        app().clock().instant());
+                        registry.incarnation(handle.name()),
+                        handle.clock().instant());
         try {
             return target.plan(incarnation, restored);
         } catch (OperatorException refused) {
@@ -380,16 +215,18 @@ record InPlaceCluster(
     /// Describes how a managed cluster's spec changes.
     ///
     /// @param restored the etcd version that the new data needs
-    List<String> specChanges(EtcdVersion restored) throws IOException, InterruptedException {
-        if (!(spec instanceof ManagedSpec managed)) {
+    List<String> specChanges(EtcdVersion restored, EtcdInstaller installer)
+            throws IOException, InterruptedException {
+        if (!handle.can(Capability.PROVISION)) {
             return List.of();
         }
+        ManagedSpec managed = spec.requireManaged();
         var notes = new ArrayList<String>();
         if (!restored.equals(version)) {
             notes.add(
                     "etcd %s cannot read this backup, so the cluster and its spec are changed to etcd %s."
                             .formatted(version, restored));
-            var flags = service.rollouts().removedFlags(managed, restored, progress);
+            var flags = RolloutService.removedFlags(installer, managed, restored, progress);
             refuseIf(
                     flags.map(removed ->
                             new Refuse(
@@ -412,12 +249,5 @@ record InPlaceCluster(
             notes.add("These fields of the spec change: %s.".formatted(String.join(", ", changes)));
         }
         return notes;
-    }
-
-    EtcdBinaries binaries(EtcdVersion wanted) throws IOException, InterruptedException {
-        return handle.isExternal()
-                ? new ExternalBinaries(app(), handle)
-                        .of(wanted, exact -> app().binaries(exact, progress))
-                : app().binaries(wanted, progress);
     }
 }

@@ -2,12 +2,12 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.HistoryChoice;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.Timeouts;
-import dev.quorate.app.restore.RestoreRequest;
+import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.foreign.TemporaryDirectory;
@@ -16,6 +16,7 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataTarget;
@@ -25,11 +26,9 @@ import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.Request;
-import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubeadm.FileReview;
-import dev.quorate.restore.node.NodeTarget;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
@@ -51,6 +50,10 @@ import java.util.Optional;
 /// One instance serves one command. Closing it deletes the temporary files of its plan.
 public final class InPlacePlanner implements Closeable {
     private final InPlaceCluster cluster;
+    private final ClusterRegistry registry;
+    private final SourcePlanner sources;
+    private final ClusterBinaries binaries;
+    private final InPlaceRun run;
     private final Deque<Closeable> resources = new ArrayDeque<>();
 
     /// The options that all three commands share.
@@ -72,8 +75,9 @@ public final class InPlacePlanner implements Closeable {
             String command,
             Caller caller,
             Timeouts timeouts) {
-        BackupScope openBackups(AppContext app, String name) throws IOException {
-            return BackupScope.openForReading(app, name, store)
+        BackupScope openBackups(Repositories repositories, String name) throws IOException {
+            return repositories
+                    .openForReading(name, store)
                     .withIdentities(identities)
                     .choosing(history)
                     .trusting(trust);
@@ -90,7 +94,16 @@ public final class InPlacePlanner implements Closeable {
         }
     }
 
-    InPlacePlanner(InPlaceCluster cluster) {
+    InPlacePlanner(
+            InPlaceCluster cluster,
+            ClusterRegistry registry,
+            SourcePlanner sources,
+            ClusterBinaries binaries,
+            InPlaceRun run) {
+        this.registry = registry;
+        this.sources = sources;
+        this.binaries = binaries;
+        this.run = run;
         this.cluster = cluster;
     }
 
@@ -101,9 +114,7 @@ public final class InPlacePlanner implements Closeable {
 
     /// Returns the nodes of an external cluster.
     public Optional<Nodes> nodes() {
-        return cluster.target() instanceof NodeTarget target
-                ? Optional.of(target.nodes())
-                : Optional.empty();
+        return cluster.nodes();
     }
 
     /// Plans `restore run --in-place`.
@@ -115,7 +126,7 @@ public final class InPlacePlanner implements Closeable {
             return resumption(report);
         }
         var view = cluster.observe();
-        var layout = cluster.layout(cluster.version());
+        var layout = cluster.layout(cluster.version(), registry);
         // `now-15m` means a later point when the same command has to start over.
         var point =
                 LineageOrigin.parse(cluster.record().origin())
@@ -126,7 +137,7 @@ public final class InPlacePlanner implements Closeable {
                                 new RestoreTarget.Revision(
                                         at.revision(), Optional.of(at.lineage())))
                         .orElse(target);
-        var source = source(point, layout, view.revision());
+        var source = sources.plan(cluster, point, layout, view.revision(), resources);
         var origin = Restorer.origin(source.preview().inputs().plan());
         return plan(
                 request,
@@ -173,16 +184,23 @@ public final class InPlacePlanner implements Closeable {
         if (request.kind() == Request.Kind.RECOVERY) {
             cluster.requireNoQuorum(view, from);
         }
-        var layout = cluster.layout(cluster.version());
+        var layout = cluster.layout(cluster.version(), registry);
         var work =
                 new TemporaryDirectory(
                         ScratchDirectory.at(cluster.handle().state().scratch()).newFile());
         resources.push(work::close);
-        var choice = new RecoverySources(cluster, state, work).choose(report, view, from);
+        var choice =
+                new RecoverySources(cluster, sources.repositories(), binaries, state, work)
+                        .choose(report, view, from);
         var selected = choice.selected().orElseThrow();
         var point = selected.point().orElseThrow();
         var source =
-                source(point.target(), layout, Math.max(choice.highestRevision(), view.revision()));
+                sources.plan(
+                        cluster,
+                        point.target(),
+                        layout,
+                        Math.max(choice.highestRevision(), view.revision()),
+                        resources);
         var origin =
                 new LineageOrigin(
                         cluster.handle().name(),
@@ -241,34 +259,6 @@ public final class InPlacePlanner implements Closeable {
                 Optional.empty());
     }
 
-    /// @param seen the highest revision that the members are known to have reached
-    private RestoreService.Plan source(RestoreTarget target, DataTarget.Layout layout, long seen)
-            throws IOException, InterruptedException {
-        var options = cluster.options();
-        var name = cluster.handle().name();
-        RestoreService service;
-        if (target instanceof RestoreTarget.File(var file)) {
-            var staged = cluster.service().snapshotFiles().stage(file, cluster.progress());
-            resources.push(staged::close);
-            service = cluster.service().restores().apply(staged.scope());
-        } else {
-            var scope = options.openBackups(cluster.app(), name);
-            resources.push(scope::close);
-            service = cluster.service().restores().apply(scope);
-        }
-        long highest =
-                Math.max(
-                        seen,
-                        RelatedClusters.of(cluster.app().managerState(), name).highestRevision());
-        var destination =
-                new RestoreRequest.InPlace(name, layout.request().placements().size(), highest);
-        return service.plan(
-                new RestoreRequest(
-                        target, destination, Optional.of(cluster.version()), false, false),
-                options.timeouts().lock(),
-                cluster.progress());
-    }
-
     private InPlacePlan plan(
             Request request,
             RestoreService.Plan source,
@@ -281,10 +271,10 @@ public final class InPlacePlanner implements Closeable {
         var record = cluster.record();
         var restore = source.preview().inputs().plan();
         var version = restore.options().version();
-        var layout = version.equals(cluster.version()) ? placed : cluster.layout(version);
+        var layout = version.equals(cluster.version()) ? placed : cluster.layout(version, registry);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
-        notes.addAll(cluster.specChanges(version));
+        notes.addAll(cluster.specChanges(version, binaries.installer()));
         requireBinaries(version);
         // The age of a snapshot file's data is unknown. An undo returns to the start of the last
         // restore.
@@ -346,7 +336,7 @@ public final class InPlacePlanner implements Closeable {
     /// Finds or installs the etcd that prepares the data, so that a dry run fails if the restore
     /// would.
     private void requireBinaries(EtcdVersion version) throws IOException, InterruptedException {
-        var _ = cluster.binaries(version);
+        var _ = binaries.of(cluster.handle(), version, cluster.progress());
     }
 
     /// Returns the highest revision that this manager has archived or backed up, or 0.
@@ -360,13 +350,12 @@ public final class InPlacePlanner implements Closeable {
     ///
     /// @throws OperatorException if files of a kubeadm node lack the operator's consent
     public void requireConsent() {
-        nodes().flatMap(Nodes::rebuild).ifPresent(ControlPlaneRebuild::requireConsent);
+        cluster.rebuild().ifPresent(ControlPlaneRebuild::requireConsent);
     }
 
     /// Runs the replacement, or resumes it.
     public InPlaceResult apply(InPlacePlan confirmed) throws IOException, InterruptedException {
-        return new InPlaceRun(cluster)
-                .apply(confirmed, work -> planFromBest(work.order().request(), work.from()));
+        return run.apply(confirmed, work -> planFromBest(work.order().request(), work.from()));
     }
 
     @Override

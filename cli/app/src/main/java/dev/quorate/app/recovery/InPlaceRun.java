@@ -4,17 +4,21 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.Journal;
@@ -23,6 +27,7 @@ import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.SnapshotSource;
+import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.verify.RestoreVerification;
 
 import java.io.IOException;
@@ -34,7 +39,12 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Carries out a confirmed [InPlacePlan], and backs up the states before and after it.
-record InPlaceRun(InPlaceCluster cluster) {
+record InPlaceRun(
+        InPlaceCluster cluster,
+        ClusterRegistry registry,
+        Repositories repositories,
+        ClusterBinaries binaries,
+        RestoreTool tool) {
     private static final String HOLD_REASON = "the state before an in-place restore";
 
     /// Compares the sources of an undo or a quorum recovery again.
@@ -46,8 +56,11 @@ record InPlaceRun(InPlaceCluster cluster) {
             throws IOException, InterruptedException {
         var handle = cluster.handle();
         var options = cluster.options();
-        var binaries =
-                cluster.binaries(confirmed.work().map(Work::version).orElse(cluster.version()));
+        EtcdBinaries etcd =
+                binaries.of(
+                        cluster.handle(),
+                        confirmed.work().map(Work::version).orElse(cluster.version()),
+                        cluster.progress());
         try (var lock =
                         handle.lock(
                                 Role.OPERATION,
@@ -55,7 +68,7 @@ record InPlaceRun(InPlaceCluster cluster) {
                                 options.caller().user(),
                                 options.timeouts().lock());
                 var _ = cluster.progress().resumable();
-                var source = new SnapshotSource(handle, binaries)) {
+                var source = new SnapshotSource(handle, etcd, tool)) {
             if (!handle.record().equals(cluster.record())
                     || !handle.spec().equals(cluster.stored())) {
                 throw DataReplacement.changed(handle.name());
@@ -89,7 +102,7 @@ record InPlaceRun(InPlaceCluster cluster) {
     private void begin(DataReplacement replacement, SnapshotSource source, Work work)
             throws IOException, InterruptedException {
         var handle = cluster.handle();
-        var clock = cluster.app().clock();
+        var clock = cluster.handle().clock();
         var restore = work.source().preview().inputs().plan();
         var hosts =
                 work.order().layout().request().placements().stream()
@@ -117,13 +130,12 @@ record InPlaceRun(InPlaceCluster cluster) {
                                 served && QuorumStarter.hasQuorum(view)
                                         ? save(view)
                                         : Optional.<String>empty();
-                        if (cluster.spec() instanceof ManagedSpec spec) {
+                        if (handle.can(Capability.PROVISION)) {
+                            ManagedSpec spec = cluster.spec().requireManaged();
                             Restorer.keepAccess(
                                     handle, restore.point().chain().base().manifest(), clock);
                             replacement.lock().check();
-                            cluster.app()
-                                    .clusters()
-                                    .change(handle, spec.withVersion(source.binaries().version()));
+                            registry.change(handle, spec.withVersion(source.binaries().version()));
                         }
                         return saved;
                     },
@@ -137,7 +149,7 @@ record InPlaceRun(InPlaceCluster cluster) {
             throws IOException, InterruptedException {
         var handle = cluster.handle();
         var progress = cluster.progress();
-        var clock = cluster.app().clock();
+        var clock = cluster.handle().clock();
         var record = handle.record();
         var last = record.inPlace().orElseThrow();
         var begun = clock.instant();
@@ -161,10 +173,7 @@ record InPlaceRun(InPlaceCluster cluster) {
         var view = cluster.observe();
         dropLostHosts(view);
         try {
-            var _ =
-                    new InventoryService(
-                                    cluster.app().managerState(), handle, cluster.app().clock())
-                            .scan();
+            var _ = new InventoryService(repositories.stores(), handle).scan();
         } catch (OperatorException | IOException failed) {
             progress.warning(
                     "status shows the old recovery window until the daemon can list the"
@@ -245,12 +254,8 @@ record InPlaceRun(InPlaceCluster cluster) {
     private Optional<String> holdArchived(BackupService backups, ClusterView view)
             throws IOException, InterruptedException {
         var chain =
-                new ArchivedState(
-                                cluster.handle(),
-                                backups.scope(),
-                                backups.clock(),
-                                cluster.progress())
-                        .find(view);
+                new ArchivedState(cluster.handle(), backups.scope(), cluster.progress()).find(view);
+
         if (chain.isEmpty()) {
             return Optional.empty();
         }
@@ -284,10 +289,8 @@ record InPlaceRun(InPlaceCluster cluster) {
     /// Only warns of a failure, because a broken backup store must not prevent a recovery.
     private Optional<String> withBackups(String warning, BackupAction action)
             throws IOException, InterruptedException {
-        try (var scope =
-                BackupScope.openForWriting(
-                        cluster.app(), cluster.handle().name(), Optional.empty())) {
-            return Optional.of(action.run(new BackupService(cluster.app().clock(), scope)));
+        try (var scope = repositories.openForWriting(cluster.handle().name(), Optional.empty())) {
+            return Optional.of(action.run(new BackupService(cluster.handle().clock(), scope)));
         } catch (ClosedByInterruptException interrupted) {
             throw interrupted;
         } catch (OperatorException | IOException failed) {

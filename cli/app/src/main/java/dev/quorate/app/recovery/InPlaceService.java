@@ -1,20 +1,20 @@
 package dev.quorate.app.recovery;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.HistoryChoice;
-import dev.quorate.app.cluster.ChangeService;
-import dev.quorate.app.cluster.RolloutService;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.Timeouts;
+import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.InPlacePlanner.Options;
-import dev.quorate.app.restore.RestoreService;
-import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.DiskSpaceCheck;
+import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.FileReview;
 
 import java.io.IOException;
@@ -22,20 +22,23 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 
 /// Replaces the data of an existing cluster: `restore run --in-place`, `restore undo` and `dr
 /// recover-quorum`.
 public record InPlaceService(
-        AppContext app,
-        ChangeService changes,
-        RolloutService rollouts,
-        SnapshotFileService snapshotFiles,
-        Function<BackupScope, RestoreService> restores) {
+        Clusters clusters,
+        DataTargets targets,
+        SourcePlanner sources,
+        Repositories repositories,
+        ClusterBinaries binaries,
+        RestoreTool tool) {
     /// Waits until no other command is changing the cluster, and inspects it.
     public InPlacePlanner open(Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
-        return new InPlacePlanner(InPlaceCluster.open(this, cluster, options, progress));
+        ClusterRegistry registry = clusters.registry();
+        InPlaceCluster opened = targets.open(cluster, options, progress);
+        var run = new InPlaceRun(opened, registry, repositories, binaries, tool);
+        return new InPlacePlanner(opened, registry, sources, binaries, run);
     }
 
     /// Checks the preconditions of an in-place restore on the hosts, and changes nothing on them.
@@ -48,7 +51,7 @@ public record InPlaceService(
         var spec = cluster.spec();
         if (cluster.record().state() != State.ACTIVE
                 || spec.accessibleHosts().isEmpty()
-                || spec.external().filter(external -> !external.restorableOnHosts()).isPresent()) {
+                || !cluster.can(Capability.REPLACE_DATA)) {
             return false;
         }
         var options =
@@ -63,8 +66,9 @@ public record InPlaceService(
                         "restore run -c %s --latest --in-place".formatted(spec.name()),
                         caller,
                         new Timeouts(Duration.ZERO, Duration.ZERO));
-        var opened = InPlaceCluster.open(this, cluster, options, progress);
-        for (var member : opened.layout(opened.version()).request().placements()) {
+        var opened = targets.open(cluster, options, progress);
+        for (var member :
+                opened.layout(opened.version(), clusters.registry()).request().placements()) {
             opened.target().requireSpace(member.host(), DiskSpaceCheck.bytesFor(bytes, 1) - bytes);
         }
         return true;

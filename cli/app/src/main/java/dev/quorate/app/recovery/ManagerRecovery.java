@@ -2,16 +2,16 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.inventory.InventoryService;
-import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.Condition;
 import dev.quorate.app.status.StatusService;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.inspect.ShellText;
@@ -19,8 +19,10 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.EscrowArchive;
-import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -45,7 +47,9 @@ import java.util.Optional;
 ///
 /// @param trusted the fingerprints of the clusters' signing keys
 public record ManagerRecovery(
-        AppContext app,
+        Clusters clusters,
+        ClusterConnector connector,
+        StoreOpener stores,
         StatusService statuses,
         StoreAddress address,
         AgeIdentities identities,
@@ -85,8 +89,8 @@ public record ManagerRecovery(
     public Plan plan(@Nullable String name) throws IOException {
         var plan = new Plan(new ArrayList<>(), new ArrayList<>());
         var errors = new ArrayList<OperatorException>();
-        var directory = app.managerState();
-        try (var store = Stores.open(address)) {
+        var directory = clusters.managerState();
+        try (var store = stores.open(address)) {
             var names = store.folders().stream().filter(DnsLabel::isValid).toList();
             for (var each : names.stream().filter(at -> name == null || at.equals(name)).toList()) {
                 var repository = BackupRepository.open(store, each);
@@ -185,7 +189,7 @@ public record ManagerRecovery(
     public Recovered apply(Candidate candidate, ProgressListener progress)
             throws IOException, InterruptedException {
         var name = candidate.spec().name();
-        var directory = app.managerState();
+        var directory = clusters.managerState();
         var state = directory.newCluster(name);
         var warnings = new ArrayList<String>();
         try (var _ = directory.lock()) {
@@ -228,7 +232,7 @@ public record ManagerRecovery(
         if (local.isEmpty() || !ControlPlaneBackup.enabled(spec)) {
             return;
         }
-        try (var store = Stores.open(address)) {
+        try (var store = stores.open(address)) {
             var saved = BackupRepository.open(store, spec.name()).controlPlaneFiles();
             var version =
                     ControlPlaneFiles.newest(
@@ -253,10 +257,9 @@ public record ManagerRecovery(
     private ClusterStatus align(
             Candidate candidate, List<String> warnings, ProgressListener progress)
             throws IOException, InterruptedException {
-        var directory = app.managerState();
-        try (var cluster = app.open(candidate.spec().name());
-                var store =
-                        ClusterStore.open(directory, cluster, address.time().map(_ -> address))) {
+        var directory = clusters.managerState();
+        try (var cluster = clusters.open(candidate.spec().name());
+                var store = ClusterStore.open(stores, cluster, address.time().map(_ -> address))) {
             var signed = candidate.escrow().signed();
             if (store.repository().escrow().newest(signed.signer(), cluster.record().createdAt())
                     > signed.sequence()) {
@@ -269,21 +272,21 @@ public record ManagerRecovery(
                         "the spec names the store as it is now; set another backup.store before you"
                                 + " start the daemon");
             } else {
-                new InventoryService(directory, cluster, app.clock()).scan();
+                new InventoryService(stores, cluster).scan();
             }
-            var seen = statuses.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+            var seen = statuses.status(cluster.name(), Cluster.PROBE_TIMEOUT);
             var differences = new EscrowDifferences(cluster, seen);
             warnings.addAll(differences.warnings(candidate.later()));
             var aligned = differences.alignedSpec();
             if (!aligned.equals(seen.spec())) {
                 cluster.write(aligned);
-            } else if (!seen.has(Condition.Type.ESCROW_OUTDATED)) {
+            } else if (!seen.has(Condition.Reason.ESCROW_OUTDATED)) {
                 return seen;
             }
             if (address.time().isEmpty()) {
-                new EscrowService(directory, app.clock()).updateAll(progress);
+                new EscrowService(directory, connector, stores).updateAll(progress);
             }
-            return statuses.status(cluster.name(), AppContext.PROBE_TIMEOUT);
+            return statuses.status(cluster.name(), Cluster.PROBE_TIMEOUT);
         }
     }
 

@@ -5,7 +5,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeResult;
@@ -45,7 +44,7 @@ public record QuorumStarter(
 
     /// Returns the stopped members that can be started; none if the cluster has quorum.
     public List<String> intactMembers() throws IOException, InterruptedException {
-        if (hasQuorum(cluster.observe(AppContext.PROBE_TIMEOUT))) {
+        if (hasQuorum(cluster.observe(Cluster.PROBE_TIMEOUT))) {
             return List.of();
         }
         if (nodes.isPresent()) {
@@ -95,9 +94,9 @@ public record QuorumStarter(
         try (var _ =
                 cluster.lock(Role.OPERATION, "dr recover-quorum", caller.user(), timeouts.lock())) {
             IncompleteLifecycle.requireNotRestoring(cluster.record());
-            var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+            var view = cluster.observe(Cluster.PROBE_TIMEOUT);
             var steps = new ArrayList<ChangeResult.Step>();
-            var begun = Stopwatch.start();
+            var begun = Stopwatch.start(cluster.clock());
             for (var node :
                     hasQuorum(view) ? List.<SystemdNode>of() : nodes.orElseThrow().restartable()) {
                 node.restart();
@@ -107,12 +106,14 @@ public record QuorumStarter(
                                 "start " + node.member().name(), "its data is intact", null, null));
             }
             // A member answers only after it has loaded its database.
-            var deadline = Deadline.after(steps.isEmpty() ? ELECTION : ELECTION.multipliedBy(6));
+            var deadline =
+                    Deadline.after(
+                            steps.isEmpty() ? ELECTION : ELECTION.multipliedBy(6), cluster.clock());
             while (!hasQuorum(view)
                     && !deadline.expired()
                     && (!steps.isEmpty() || 2 * view.answers().size() > view.voters().size())) {
-                Deadline.pause(Duration.ofSeconds(1));
-                view = cluster.observe(AppContext.PROBE_TIMEOUT);
+                cluster.clock().pause(Duration.ofSeconds(1));
+                view = cluster.observe(Cluster.PROBE_TIMEOUT);
             }
             long known = InPlacePlanner.backedUpRevision(cluster);
             if (hasQuorum(view) && !steps.isEmpty() && view.revision() < known) {
@@ -136,9 +137,9 @@ public record QuorumStarter(
     }
 
     private boolean awaitElection() throws IOException, InterruptedException {
-        var deadline = Deadline.after(ELECTION);
+        var deadline = Deadline.after(ELECTION, cluster.clock());
         while (true) {
-            var view = cluster.observe(AppContext.PROBE_TIMEOUT);
+            var view = cluster.observe(Cluster.PROBE_TIMEOUT);
             var alive =
                     view.hosts().stream()
                             .filter(host ->

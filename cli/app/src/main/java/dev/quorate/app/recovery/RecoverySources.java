@@ -5,9 +5,10 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
-import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.RecoverySource.Point;
-import dev.quorate.app.status.DataComparison;
+import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.SpoolState;
@@ -34,7 +35,12 @@ import java.util.stream.Collectors;
 ///
 /// @param state the incarnation to look for
 /// @param work keeps the members' snapshots until one is restored
-record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirectory work) {
+record RecoverySources(
+        InPlaceCluster cluster,
+        Repositories repositories,
+        ClusterBinaries binaries,
+        Previous state,
+        TemporaryDirectory work) {
     /// The sources that were compared.
     ///
     /// @param from the source that the operator has named
@@ -99,11 +105,8 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
             throws IOException, InterruptedException {
         long bytes = view.answers().stream().mapToLong(Answered::dbSize).max().orElse(0);
         var store = cluster.options().store();
-        var address =
-                store.isPresent()
-                        ? store.get()
-                        : ClusterStore.address(cluster.app().managerState(), cluster.handle());
-        try (var survivors = new Survivors(cluster, work, from.isEmpty())) {
+        var address = store.isPresent() ? store.get() : cluster.handle().backupStore();
+        try (var survivors = new Survivors(cluster, repositories, binaries, work, from.isEmpty())) {
             for (var copy : report.copiesOf(state.incarnation())) {
                 survivors.fetch(copy, bytes);
             }
@@ -196,7 +199,7 @@ record RecoverySources(InPlaceCluster cluster, Previous state, TemporaryDirector
     /// @param members the lineage of the members' data, if any was readable
     private RecoverySource backups(Optional<LineageId> members)
             throws IOException, InterruptedException {
-        try (var scope = cluster.options().openBackups(cluster.app(), cluster.handle().name());
+        try (var scope = cluster.options().openBackups(repositories, cluster.handle().name());
                 var _ = cluster.progress().task("Reading the backup store")) {
 
             var location = scope.address().toString();

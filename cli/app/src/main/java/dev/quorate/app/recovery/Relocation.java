@@ -1,17 +1,14 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.SpecLoader;
-import dev.quorate.app.host.ServerCheck;
-import dev.quorate.app.host.Servers;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.codec.SpecWriter;
@@ -26,13 +23,12 @@ import java.util.Optional;
 /// addresses.
 ///
 /// @param before the cluster at its stored addresses
-record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressListener progress) {
+record Relocation(
+        SpecLoader specs, Cluster cluster, ClusterView before, ProgressListener progress) {
     /// Returns the new spec. Hosts that the file omits stay in it as draining, so that their
     /// members are read and stopped.
-    ClusterSpec spec(Optional<Path> file) throws IOException, InterruptedException {
-        if (file.isEmpty() && cluster.isExternal()) {
-            return cluster.spec();
-        }
+    ManagedSpec spec(Optional<Path> file) throws IOException, InterruptedException {
+
         var stored = cluster.managedSpec();
         if (file.isEmpty()) {
             // The spec may be from before the cluster grew. An even count is a replacement in
@@ -47,9 +43,9 @@ record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressL
             return stored.withMembers(Math.max(stored.members(), members - (members + 1) % 2));
         }
 
-        var wanted = new SpecLoader(app, progress).readMove(file.get(), cluster).requireManaged();
-        new ServerCheck(app, new Servers(wanted, file.get())).requireLogins(stored, progress);
-        var after = cluster.observe(wanted, AppContext.PROBE_TIMEOUT);
+        var wanted = specs.readMove(file.get(), cluster, progress).requireManaged();
+        specs.requireLogins(wanted, file.get(), stored, progress);
+        var after = cluster.observe(wanted, Cluster.PROBE_TIMEOUT);
         var hosts = new ArrayList<>(wanted.hosts());
         for (var old : before.hosts()) {
             if (wanted.hosts().stream().noneMatch(old.spec()::samePlaceAs)
@@ -58,7 +54,7 @@ record Relocation(AppContext app, Cluster cluster, ClusterView before, ProgressL
             }
         }
         var spec = wanted.withHosts(hosts);
-        if (new SpecReader(app.managerState().store()).readStored("", SpecWriter.yaml(spec))
+        if (new SpecReader(cluster.managerState().store()).readStored("", SpecWriter.yaml(spec))
                 instanceof SpecResult.Invalid) {
             throw ErrorCode.SPEC_INVALID.error(
                     "%s gives the address, ports or data directory of a current host to a different host"

@@ -5,6 +5,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.RecoverySource.Point;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.foreign.ForeignSnapshot;
@@ -14,7 +16,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.replace.TargetReport.Copy;
 import dev.quorate.manager.replace.TargetReport.Data;
-import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rescue.BackupComparison;
 import dev.quorate.restore.rescue.Rescue;
@@ -63,6 +65,8 @@ final class Survivors implements Closeable {
     private static final String COMBINED = "members";
 
     private final InPlaceCluster cluster;
+    private final Repositories repositories;
+    private final ClusterBinaries binaries;
     private final TemporaryDirectory work;
     private final Map<DataDirectory, Copy> copies = new LinkedHashMap<>();
     private final List<RecoverySource> unusable = new ArrayList<>();
@@ -73,9 +77,16 @@ final class Survivors implements Closeable {
 
     /// @param work keeps the snapshot files
     /// @param automatic whether the operator has named no source
-    Survivors(InPlaceCluster cluster, TemporaryDirectory work, boolean automatic) {
+    Survivors(
+            InPlaceCluster cluster,
+            Repositories repositories,
+            ClusterBinaries binaries,
+            TemporaryDirectory work,
+            boolean automatic) {
         this.automatic = automatic;
         this.cluster = cluster;
+        this.repositories = repositories;
+        this.binaries = binaries;
         this.work = work;
     }
 
@@ -157,17 +168,14 @@ final class Survivors implements Closeable {
         int members = ranked.isEmpty() ? 0 : ranked.getFirst().members().size();
         majority =
                 // The logs of an external cluster can be from one that has started empty.
-                (automatic || !cluster.handle().isExternal())
+                (automatic || cluster.handle().can(Capability.GUARD_HISTORY))
                         && 2
                                         * related.stream()
                                                 .filter(directory -> directory.log().complete())
                                                 .count()
                                 > (members > 0
                                         ? members
-                                        : cluster.stored()
-                                                .managed()
-                                                .map(ManagedSpec::members)
-                                                .orElse(0));
+                                        : cluster.stored().desiredMembers().orElse(0));
         var sources = new ArrayList<RecoverySource>();
         for (var directory : ranked) {
             var copy = copy(directory);
@@ -233,7 +241,7 @@ final class Survivors implements Closeable {
     }
 
     private BackupScope openBackups() throws IOException {
-        return cluster.options().openBackups(cluster.app(), cluster.handle().name());
+        return cluster.options().openBackups(repositories, cluster.handle().name());
     }
 
     private Copy copy(DataDirectory directory) {
@@ -311,7 +319,12 @@ final class Survivors implements Closeable {
         try (var _ = cluster.progress().task("Reading the data of " + name)) {
             return Rescue.run(
                     directories,
-                    new Rescue.Options(minor, () -> cluster.binaries(version), false, last, work),
+                    new Rescue.Options(
+                            minor,
+                            () -> binaries.of(cluster.handle(), version, cluster.progress()),
+                            false,
+                            last,
+                            work),
                     file);
         }
     }

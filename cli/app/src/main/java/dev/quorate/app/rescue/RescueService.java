@@ -6,7 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.TemporaryDirectory;
@@ -14,6 +14,8 @@ import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
@@ -25,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,7 +40,9 @@ public final class RescueService implements Closeable {
 
     private static final String UNCHANGED = "Nothing was changed.";
 
-    private final AppContext app;
+    private final EtcdInstaller installer;
+    private final Machine machine;
+    private final InstantSource clock;
     private final List<DataDirectory> directories = new ArrayList<>();
     private final List<Damage> findings = new ArrayList<>();
 
@@ -54,15 +59,22 @@ public final class RescueService implements Closeable {
             List<Damage> damage,
             RescueProcedures procedures) {}
 
-    private RescueService(AppContext app) {
-        this.app = app;
+    private RescueService(EtcdInstaller installer, Machine machine, InstantSource clock) {
+        this.installer = installer;
+        this.machine = machine;
+        this.clock = clock;
     }
 
     /// @throws OperatorException [Failure#BAD_INPUT] if a path is no data directory or is in use,
     ///   or the directories are from different clusters
-    public static RescueService open(AppContext app, List<Path> paths, ProgressListener progress)
+    public static RescueService open(
+            EtcdInstaller installer,
+            Machine machine,
+            InstantSource clock,
+            List<Path> paths,
+            ProgressListener progress)
             throws IOException {
-        var service = new RescueService(app);
+        var service = new RescueService(installer, machine, clock);
         try (var _ = progress.task("Reading the data directories")) {
             for (var path : paths) {
                 service.add(DataDirectory.open(DataDirectory.containing(path).orElse(path)));
@@ -114,7 +126,7 @@ public final class RescueService implements Closeable {
         var minor = minor(version, progress);
         var etcd =
                 version.isPresent()
-                        ? app.binaries(version.get(), progress)
+                        ? installer.binaries(version.get(), progress)
                         : binaries(minor, progress);
         // The fixed name lets this run delete the copies of a killed one.
         var temporary = file.resolveSibling("." + file.getFileName() + ".rescuing");
@@ -144,7 +156,7 @@ public final class RescueService implements Closeable {
                     file.toString(),
                     etcd.version().toString(),
                     diagnosis().damage(),
-                    RescueProcedures.of(file, etcd, directories, app.clock().instant()));
+                    RescueProcedures.of(file, etcd, directories, clock.instant()));
         }
     }
 
@@ -237,16 +249,16 @@ public final class RescueService implements Closeable {
     private EtcdBinaries binaries(String minor, ProgressListener progress)
             throws IOException, InterruptedException {
         var installed =
-                app.releases().list().stream()
+                EtcdReleases.on(machine).list().stream()
                         .map(InstalledRelease::version)
                         .filter(version -> version.line().equals(minor))
                         .filter(version -> version.runnable().equals(version))
                         .findFirst();
         try {
-            return app.binaries(
+            return installer.binaries(
                     installed.or(() -> ForeignSnapshot.release(minor)).orElseThrow(), progress);
         } catch (OperatorException unavailable) {
-            var copy = app.releases().findOnlyCopy(minor).orElseThrow(() -> unavailable);
+            var copy = EtcdReleases.on(machine).findOnlyCopy(minor).orElseThrow(() -> unavailable);
             progress.note(
                     "Using the copy of etcd %s from %s".formatted(copy.version(), copy.detail()));
             return copy;

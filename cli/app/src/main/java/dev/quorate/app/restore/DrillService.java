@@ -1,11 +1,10 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.host.ExternalBinaries;
+import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.catalog.Manifest;
@@ -16,6 +15,9 @@ import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
@@ -29,11 +31,17 @@ import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Plans, runs and records restore drills, for both the `dr` commands and the daemon.
-public record DrillService(AppContext app, BackupScope scope) {
+public record DrillService(
+        ClusterBinaries binaries,
+        Machine machine,
+        PortChooser ports,
+        InstantSource clock,
+        BackupScope scope) {
     /// A planned drill.
     public record Plan(RestorePlan restore, RestoreSource source) {
         public EtcdVersion version() {
@@ -44,7 +52,7 @@ public record DrillService(AppContext app, BackupScope scope) {
     /// Plans a drill of a cluster in the state directory.
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, target, app.clock(), progress);
+        var sources = RestoreSources.of(scope, target, clock, progress);
         var point = sources.resolve(target).orThrow();
         var options =
                 new RebuildOptions(
@@ -58,10 +66,10 @@ public record DrillService(AppContext app, BackupScope scope) {
     /// Returns the version that drills a backup. The image has one release and may be unable to
     /// download another, and etcd starts on the data of the previous minor version.
     private EtcdVersion version(EtcdVersion backup) throws IOException, InterruptedException {
-        if (!app.machine().container() || app.releases().findMinor(backup).isPresent()) {
+        if (!machine.container() || EtcdReleases.on(machine).findMinor(backup).isPresent()) {
             return backup;
         }
-        return app.releases().list().stream()
+        return EtcdReleases.on(machine).list().stream()
                 .map(InstalledRelease::version)
                 .filter(other -> other.canStartOnDataFrom(backup) && other.runnable().equals(other))
                 .findFirst()
@@ -77,12 +85,12 @@ public record DrillService(AppContext app, BackupScope scope) {
         var settings =
                 new DrillRunner.Settings(
                         members,
-                        binaries(plan, version -> app.binaries(version, progress)),
-                        app.ports(),
+                        binaries(plan, version -> binaries.installer().binaries(version, progress)),
+                        ports,
                         caller.user(),
                         BuildVersion.read(),
                         timeout,
-                        app.clock());
+                        clock);
         try (var transfer = progress.transfer()) {
             return run(
                     plan,
@@ -100,9 +108,7 @@ public record DrillService(AppContext app, BackupScope scope) {
     public EtcdBinaries binaries(Plan plan, ClusterReconciler.Binaries source)
             throws IOException, InterruptedException {
         var cluster = scope.cluster().orElseThrow();
-        return cluster.isExternal()
-                ? new ExternalBinaries(app, cluster).of(plan.version(), source)
-                : source.of(plan.version());
+        return binaries.from(cluster, plan.version(), source);
     }
 
     public DrillRecord run(
@@ -181,7 +187,7 @@ public record DrillService(AppContext app, BackupScope scope) {
                         ? List.<DrillRecord>of()
                         : DrillRecords.open(scope.store(), scope.name())
                                 .newest(scope.signer().get(), limit);
-        var now = app.clock().instant();
+        var now = clock.instant();
         return new DrillResult.History(
                 drills.stream().map(DrillResult::of).toList(),
                 drills.stream()

@@ -4,8 +4,8 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.backup.BackupScope;
@@ -36,11 +36,12 @@ import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
 /// Reads keys as of a point in time, and exports them or writes them into a running cluster.
-public record KeyRestoreService(AppContext app, BackupScope scope) {
+public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupScope scope) {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
     /// The selected keys. Closing removes the downloaded files.
@@ -109,7 +110,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
             Optional<ObjectDecoder> decoder,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, target, app.clock(), progress);
+        var sources = RestoreSources.of(scope, target, clock, progress);
         try (var _ = scope.repository().reuse().open();
                 var transfer = progress.transfer()) {
             var point = sources.resolve(target, decoder).orThrow();
@@ -175,7 +176,7 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
                         point.lineage(),
                         policy,
                         accessArguments,
-                        app.clock());
+                        clock);
         return connect(
                 cluster,
                 keys,
@@ -259,8 +260,8 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
 
     private <T> T connect(String name, BackupKeys keys, KeyRestoreJournal journal, Action<T> action)
             throws IOException, InterruptedException {
-        try (var cluster = app.clusters().open(name)) {
-            AppContext.requireNotDestroyed(cluster);
+        try (var cluster = clusters.registry().open(name)) {
+            Clusters.requireNotDestroyed(cluster);
             try (var client =
                     KeyValueClient.of(
                             cluster.endpoints(), cluster.credentials(), REQUEST_TIMEOUT)) {
@@ -270,9 +271,9 @@ public record KeyRestoreService(AppContext app, BackupScope scope) {
             var unchanged = "Keys that were already written remain. Nothing else was changed.";
             if (failed.kind() == EtcdException.Kind.DENIED) {
                 var text = String.valueOf(failed.getMessage());
-                throw app.clusters().adoptedBefore(name).isPresent()
-                        ? AccessDenied.ofExternal(name, text, unchanged)
-                        : AccessDenied.of(name, text, unchanged);
+                try (var cluster = clusters.open(name)) {
+                    throw AccessDenied.of(cluster.spec(), text, unchanged);
+                }
             }
             throw ErrorCode.ETCD_TIMEOUT.error(
                     "cluster %s did not respond: %s".formatted(name, failed.getMessage()),

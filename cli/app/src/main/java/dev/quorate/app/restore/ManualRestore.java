@@ -3,6 +3,8 @@ package dev.quorate.app.restore;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 
 import java.io.IOException;
@@ -23,10 +25,11 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
     /// @param restoreCommand selects the restore target, and lacks only a destination
     public static Optional<ManualRestore> of(Cluster cluster, String restoreCommand, Instant now)
             throws IOException {
-        var external = cluster.spec().external().orElse(null);
-        if (external == null || external.statefulSet().isPresent() || external.restoresOnHosts()) {
+
+        if (cluster.can(Capability.REPLACE_DATA)) {
             return Optional.empty();
         }
+        ExternalSpec external = cluster.spec().requireExternal();
         var name = cluster.name();
         if (!external.restorableOnHosts()) {
             var problem =
@@ -70,10 +73,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
             throws IOException {
         var toFile = "%s --to-file %s-restored.db".formatted(restoreCommand, cluster.name());
         var lines =
-                OwnerProcedure.of(
-                                cluster.spec().external().orElseThrow(),
-                                cluster.knownMembers(),
-                                now)
+                OwnerProcedure.of(cluster.spec().requireExternal(), cluster.knownMembers(), now)
                         .numbered(cluster.name(), toFile);
         return new ManualRestore(
                 lines,

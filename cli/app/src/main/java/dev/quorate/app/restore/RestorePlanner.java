@@ -1,7 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -17,18 +17,18 @@ import java.io.IOException;
 import java.util.Optional;
 
 /// Turns a request into a plan, and resumes interrupted restores.
-record RestorePlanner(AppContext app, RestoreRequest request) {
+record RestorePlanner(Clusters clusters, RestoreRequest request) {
     /// An interrupted restore and the spec that it started with.
     ///
     /// @param begun whether a step has run; until then, the spec may still be replaced
     record Unfinished(ManagedSpec spec, boolean begun, Optional<RestoreCheckpoint> checkpoint) {}
 
     Optional<Unfinished> unfinished(String name) throws IOException {
-        var state = app.managerState().cluster(name);
+        var state = clusters.managerState().cluster(name);
         if (state.isEmpty() || state.get().record().state() != State.BOOTSTRAPPING) {
             return Optional.empty();
         }
-        try (var cluster = app.clusters().open(name)) {
+        try (var cluster = clusters.registry().open(name)) {
             return Optional.of(
                     new Unfinished(
                             cluster.managedSpec(),

@@ -1,12 +1,14 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
 import dev.quorate.app.restore.RestorePlanner.Unfinished;
@@ -34,11 +36,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Objects;
 import java.util.Optional;
 
 /// Restores a point in time into a new cluster or a snapshot file.
-public record RestoreService(AppContext app, BackupScope scope) {
+public record RestoreService(
+        Clusters clusters,
+        SpecLoader specs,
+        EtcdInstaller installer,
+        InstantSource clock,
+        BackupScope scope) {
     /// Reading a larger snapshot from the running cluster would double the time of a restore beside
     /// it.
     private static final long COMPARED_BYTES_MAX = 100L << 20;
@@ -54,13 +62,13 @@ public record RestoreService(AppContext app, BackupScope scope) {
     public RestorePreview preview(
             RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, request.target(), app.clock(), progress);
+        var sources = RestoreSources.of(scope, request.target(), clock, progress);
         var resolution = sources.resolve(request.target());
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(request.target(), unreachable);
         }
         var point = resolution.orThrow();
-        var planner = new RestorePlanner(app, request);
+        var planner = new RestorePlanner(clusters, request);
         var plan = planner.plan(sources, point);
         var spec = Optional.<ManagedSpec>empty();
         if (request.destination() instanceof NewCluster cluster) {
@@ -89,13 +97,12 @@ public record RestoreService(AppContext app, BackupScope scope) {
     /// Like [#preview], but has no destination and never downloads a snapshot to summarize it.
     public RestorePreview outline(RestoreTarget target) throws IOException, InterruptedException {
         var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
-        var sources =
-                RestoreSources.of(scope, request.target(), app.clock(), ProgressListener.NONE);
+        var sources = RestoreSources.of(scope, request.target(), clock, ProgressListener.NONE);
         var resolution = sources.resolve(target);
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(target, unreachable);
         }
-        var plan = new RestorePlanner(app, request).plan(sources, resolution.orThrow());
+        var plan = new RestorePlanner(clusters, request).plan(sources, resolution.orThrow());
         return describe(
                 request,
                 sources,
@@ -129,7 +136,8 @@ public record RestoreService(AppContext app, BackupScope scope) {
                                 scope.cluster().isEmpty() && spec.backup().store().isPresent()
                                         ? spec.withStore(scope.address())
                                         : spec);
-        return new RestoredSpec(app, cluster, plan, progress).build(source);
+        return new RestoredSpec(clusters, specs, scope.stores(), cluster, plan, progress)
+                .build(source);
     }
 
     /// Plans a restore, or the resumption of an interrupted one.
@@ -137,13 +145,13 @@ public record RestoreService(AppContext app, BackupScope scope) {
     /// @param lockTimeout how long to wait for another command that is creating the same cluster
     public Plan plan(RestoreRequest request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, request.target(), app.clock(), progress);
+        var sources = RestoreSources.of(scope, request.target(), clock, progress);
         return switch (request.destination()) {
             case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> planFile(request, sources, file);
             case RestoreRequest.InPlace _ -> planSnapshot(request, sources);
             case NewCluster cluster -> {
-                OperationWait.awaitFree(app, cluster.name(), lockTimeout, progress);
+                OperationWait.awaitFree(clusters, cluster.name(), lockTimeout, progress);
                 yield planCluster(request, sources, cluster, progress);
             }
         };
@@ -151,7 +159,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
 
     private Plan planSnapshot(RestoreRequest request, RestoreSources sources)
             throws IOException, InterruptedException {
-        var plan = new RestorePlanner(app, request).plan(sources);
+        var plan = new RestorePlanner(clusters, request).plan(sources);
         scope.repository().requireDecryptable(plan.point().chain().base().manifest());
         return new Plan(
                 describe(
@@ -192,9 +200,9 @@ public record RestoreService(AppContext app, BackupScope scope) {
             NewCluster cluster,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var planner = new RestorePlanner(app, request);
+        var planner = new RestorePlanner(clusters, request);
         var unfinished = planner.unfinished(cluster.name());
-        app.clusters().requireNameUnused(cluster.name());
+        clusters.registry().requireNameUnused(cluster.name());
         var plan =
                 unfinished.isPresent()
                         ? planner.resume(sources, scope.name(), unfinished.get())
@@ -205,10 +213,10 @@ public record RestoreService(AppContext app, BackupScope scope) {
         var spec = begun.isPresent() ? begun.get().spec() : spec(cluster, sources, plan, progress);
         // A resumed restore checks the space after it has removed the files of the interrupted run.
         if (unfinished.isEmpty()) {
-            Restorer.requireSpace(plan, spec, app.stateRoot());
+            Restorer.requireSpace(plan, spec, clusters.stateRoot());
         }
-        app.checkSharing(spec, progress);
-        new ServerCheck(app, new Servers(spec, cluster.specFile().orElse(null)))
+        clusters.checkSharing(spec, progress);
+        new ServerCheck(clusters, installer, new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(progress);
         var preview =
                 describe(
@@ -257,9 +265,8 @@ public record RestoreService(AppContext app, BackupScope scope) {
                 request.destination() instanceof RestoreRequest.InPlace cluster
                         ? cluster.members()
                         : (request.destination() instanceof Undecided
-                                        ? source.flatMap(ClusterSpec::managed)
-                                        : spec)
-                                .map(ManagedSpec::members)
+                                        ? source.flatMap(ClusterSpec::desiredMembers)
+                                        : spec.map(ManagedSpec::members))
                                 .orElse(0);
         var estimate =
                 RestoreRates.read(scope.managerState().root())
@@ -293,12 +300,12 @@ public record RestoreService(AppContext app, BackupScope scope) {
             ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().inputs().plan();
-        var binaries = app.binaries(plan.options().version(), progress);
+        var binaries = installer.binaries(plan.options().version(), progress);
         try (var cluster = prepare(planned, destination, progress);
                 var _ = progress.resumable();
                 var transfer = progress.transfer()) {
             var report =
-                    new Restorer(planned.sources().source(plan.point().target()), plan, app.clock())
+                    new Restorer(planned.sources().source(plan.point().target()), plan, clock)
                             .run(
                                     cluster,
                                     binaries,
@@ -315,7 +322,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
                         planned.preview().inputs().members(),
                         report.phases());
             }
-            ClusterStore.noteLocation(app.managerState(), cluster, progress);
+            ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
             return RestoreResult.of(report);
         }
     }
@@ -325,16 +332,23 @@ public record RestoreService(AppContext app, BackupScope scope) {
     private Cluster prepare(Plan planned, NewCluster destination, ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().inputs().plan();
-        try (var _ = app.managerState().lockPorts()) {
+        try (var _ = clusters.managerState().lockPorts()) {
             var spec = planned.preview().inputs().spec().orElseThrow();
             if (!planned.resumed() && destination.specFile().isEmpty()) {
                 spec =
                         spec.withHosts(
-                                new RestoredSpec(app, destination, plan, progress)
+                                new RestoredSpec(
+                                                clusters,
+                                                specs,
+                                                scope.stores(),
+                                                destination,
+                                                plan,
+                                                progress)
                                         .local(spec.version())
                                         .hosts());
             }
-            return app.clusters().prepare(spec, Restorer.origin(plan), destination.caDirectory());
+            return clusters.registry()
+                    .prepare(spec, Restorer.origin(plan), destination.caDirectory());
         }
     }
 
@@ -354,7 +368,7 @@ public record RestoreService(AppContext app, BackupScope scope) {
         try (var transfer = progress.transfer()) {
             var partial = staging.newFile();
             var rebuilt =
-                    new SnapshotRebuilder(sources.source(plan.point().target()), plan, app.clock())
+                    new SnapshotRebuilder(sources.source(plan.point().target()), plan, clock)
                             .writeTo(partial, sources.scratch(), staging, transfer);
             Files.move(partial, file);
             var phases =

@@ -24,7 +24,6 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.GrpcWatchClient;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RelatedClusters;
@@ -187,7 +186,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
             return Optional.empty();
         }
         var cluster = scope.cluster().get();
-        try (var changes = new GrpcWatchClient(cluster.credentials())) {
+        try (var changes = cluster.etcd().newWatchClient()) {
             for (var endpoint : cluster.endpoints()) {
                 try {
                     var at = clock.instant();

@@ -1,17 +1,16 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
@@ -28,7 +27,12 @@ import java.util.Optional;
 
 /// Builds the spec of a restored cluster, which inherits the settings of its source.
 record RestoredSpec(
-        AppContext app, NewCluster cluster, RestorePlan plan, ProgressListener progress) {
+        Clusters clusters,
+        SpecLoader specs,
+        StoreOpener stores,
+        NewCluster cluster,
+        RestorePlan plan,
+        ProgressListener progress) {
     /// Reads or generates the spec.
     ///
     /// @param source empty if the source's spec is unknown
@@ -44,7 +48,7 @@ record RestoredSpec(
 
     private ManagedSpec read(Path file, Optional<ClusterSpec> source)
             throws IOException, InterruptedException {
-        var spec = new SpecLoader(app, progress).readForRestore(file, source);
+        var spec = specs.readForRestore(file, source, progress);
         if (!spec.name().equals(cluster.name())) {
             throw ErrorCode.USAGE.error(
                     "%s describes cluster '%s', not '%s'"
@@ -67,24 +71,25 @@ record RestoredSpec(
         }
         var spec = generated.inheriting(source.get());
         if (version.minor() == RestorePlanner.backupVersion(plan.point()).minor()
-                && source.get().managed().stream()
-                        .allMatch(old -> old.version().minor() == version.minor())) {
+                && source.get().desiredVersion().stream()
+                        .allMatch(old -> old.minor() == version.minor())) {
             return spec;
         }
         // etcd exits on a flag that its version has removed. The plan shows the difference.
         var flags = new HashMap<>(spec.etcd().flags());
-        flags.keySet().retainAll(new KnownFlags(app.machine()).of(app.binaries(version, progress)));
+        flags.keySet().retainAll(specs.installer().flags(version, progress));
         return spec.withFlags(flags);
     }
 
     /// Returns a default spec with ports that are free now.
     ManagedSpec local(EtcdVersion version) throws IOException {
-        return new LocalClusterSpec(app.ports(), LocalClusterSpec.portsOf(app.clusters().specs()))
+        return specs.localHosts()
+                .newSpecs()
                 .create(
                         cluster.name(),
                         cluster.localMembers(),
                         version,
-                        app.managerState().root().resolve("data").resolve(cluster.name()));
+                        clusters.managerState().root().resolve("data").resolve(cluster.name()));
     }
 
     /// Auto-compaction would remove the history that `--keep-history` preserves.
@@ -99,7 +104,7 @@ record RestoredSpec(
     /// Makes sure that the cluster can take backups. In the state directory, another store is
     /// chosen if necessary.
     private ManagedSpec withUsableStore(ManagedSpec spec) throws IOException {
-        var state = app.managerState();
+        var state = clusters.managerState();
         var address = spec.backup().store().orElse(new StoreAddress.Directory(state.store()));
         if (!belongsToAnotherCluster(address)) {
             return spec;
@@ -119,7 +124,7 @@ record RestoredSpec(
     private boolean belongsToAnotherCluster(StoreAddress address) throws IOException {
         if (address instanceof StoreAddress.Directory(var path)
                 && !Files.exists(path.resolve(cluster.name()))) {
-            var state = app.managerState();
+            var state = clusters.managerState();
             if (!Files.isDirectory(path)
                     && !path.equals(state.store())
                     && !state.isAssignedStore(path)) {
@@ -130,9 +135,9 @@ record RestoredSpec(
             return false;
         }
         var key =
-                app.clusters()
+                clusters.registry()
                         .inheritedSigner(cluster.name(), Restorer.origin(plan))
                         .orElseGet(SigningKey::create);
-        return ClusterStore.belongsToAnother(address, cluster.name(), key, progress);
+        return ClusterStore.belongsToAnother(stores, address, cluster.name(), key, progress);
     }
 }

@@ -63,7 +63,7 @@ record Runbook(RunbookFacts facts) {
     }
 
     OwnerProcedure owner() {
-        return OwnerProcedure.of(facts.spec().external().orElseThrow(), facts.known(), facts.at());
+        return OwnerProcedure.of(facts.spec().requireExternal(), facts.known(), facts.at());
     }
 
     String store() {

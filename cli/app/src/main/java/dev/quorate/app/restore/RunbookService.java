@@ -2,9 +2,9 @@ package dev.quorate.app.restore;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
-import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.Branches;
@@ -14,7 +14,7 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateStore;
 
@@ -24,12 +24,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /// Generates the disaster recovery runbook of a cluster.
-public record RunbookService(AppContext app) {
+public record RunbookService(Clusters clusters, Repositories repositories, InstantSource clock) {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
     private static final String MINORITY_WARNING =
             "**This runbook lists only a minority of the known members, whose data is not the"
@@ -50,8 +51,8 @@ public record RunbookService(AppContext app) {
     public Result generate(
             @Nullable String name, Optional<StoreAddress> store, List<String> storeArguments)
             throws IOException, InterruptedException {
-        try (var cluster = app.clusters().withBackups(app.open(name))) {
-            var now = app.clock().instant();
+        try (var cluster = clusters.registry().withBackups(clusters.open(name))) {
+            var now = clock.instant();
             var members = members(cluster);
             var key = cluster.pki().signer().verifyingKey();
             var backups = backups(cluster, store, key);
@@ -60,7 +61,7 @@ public record RunbookService(AppContext app) {
                             cluster.spec(),
                             members,
                             cluster.knownMembers(),
-                            app.managerState().root(),
+                            clusters.managerState().root(),
                             Optional.of(cluster.state().store())
                                     .filter(StateStore::shared)
                                     .map(state -> state.location("")),
@@ -93,7 +94,7 @@ public record RunbookService(AppContext app) {
 
     private RunbookFacts.Backups backups(
             Cluster cluster, Optional<StoreAddress> store, VerifyingKey key) throws IOException {
-        try (var scope = BackupScope.openForReading(app, cluster.name(), store)) {
+        try (var scope = repositories.openForReading(cluster.name(), store)) {
             var history = Branches.of(scope.allBranches()).seenFrom(scope.ownLineage());
             var catalog = history.backups();
             var window = history.window();
@@ -103,7 +104,7 @@ public record RunbookService(AppContext app) {
                             .filter(backup -> backup.selectable(key))
                             .max(
                                     RepositorySummary.newestAt(
-                                            app.clock().instant(),
+                                            clock.instant(),
                                             backup -> backup.manifest().takenAt())),
                     window.newest().stream().findFirst(),
                     DrillRecords.open(scope.store(), scope.name()).newest(key, 1).stream()
@@ -130,8 +131,10 @@ public record RunbookService(AppContext app) {
                         .map(member -> member.member().name())
                         .filter(name -> !name.isEmpty())
                         .toList();
-        return names.isEmpty() && cluster.spec() instanceof ManagedSpec spec
-                ? Placement.initial(spec).stream().map(placement -> placement.member()).toList()
+        return names.isEmpty() && cluster.can(Capability.PROVISION)
+                ? Placement.initial(cluster.managedSpec()).stream()
+                        .map(placement -> placement.member())
+                        .toList()
                 : names;
     }
 }

@@ -3,9 +3,10 @@ package dev.quorate.app.snapshot;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.backup.BackupInfo;
@@ -32,6 +33,7 @@ import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DiskReserve;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.rescue.read.DataDirectory;
@@ -41,12 +43,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
 /// Verifies, inspects and imports snapshot files of other tools, and prepares them for a restore.
-public record SnapshotFileService(AppContext app) {
+public record SnapshotFileService(
+        Clusters clusters, EtcdInstaller installer, Machine machine, InstantSource clock) {
     /// The warning for a file without etcd's SHA-256 trailer.
     public static final String NO_CHECKSUM =
             "only the structure was checked: the file has no checksum";
@@ -139,7 +143,7 @@ public record SnapshotFileService(AppContext app) {
 
     /// Prefers `/var/tmp`, because `/tmp` is often in memory and a snapshot can have several GiB.
     private TemporaryDirectory outsideStateDirectory() {
-        var configured = app.variables().getOrDefault("TMPDIR", "");
+        var configured = machine.environment().getOrDefault("TMPDIR", "");
         var disk = Path.of("/var/tmp");
         var parent =
                 !configured.isEmpty()
@@ -185,7 +189,7 @@ public record SnapshotFileService(AppContext app) {
                                             snapshot.withTrailer(temporary),
                                             draft,
                                             signer,
-                                            new Context(lock::check, app.clock(), transfer));
+                                            new Context(lock::check, clock, transfer));
             scope.repository().hold(manifest, "imported from " + draft.source().name(), signer);
             var backup =
                     new Backup(
@@ -244,7 +248,7 @@ public record SnapshotFileService(AppContext app) {
     /// checks as a backup.
     public Staged stage(Path file, ProgressListener progress)
             throws IOException, InterruptedException {
-        var managerState = app.managerState();
+        var managerState = clusters.managerState();
         var scratch = ScratchDirectory.at(managerState.scratch());
         var directory = new TemporaryDirectory(scratch.newFile());
         try (var unpacked = new TemporaryDirectory(scratch.newFile());
@@ -266,8 +270,7 @@ public record SnapshotFileService(AppContext app) {
                             StoreSettings.DEFAULT);
             var repository = BackupRepository.open(store, name);
             var signer = SigningKey.create();
-            repository.publish(
-                    complete, draft, signer, new Context(() -> {}, app.clock(), transfer));
+            repository.publish(complete, draft, signer, new Context(() -> {}, clock, transfer));
             // Restore rates are recorded per address, so all files share one.
             var address = new StoreAddress.Directory(scratch.directory());
             return new Staged(
@@ -279,6 +282,7 @@ public record SnapshotFileService(AppContext app) {
                             Optional.of(signer.verifyingKey()),
                             true,
                             managerState,
+                            Stores::open,
                             AgeIdentities.NONE,
                             HistoryChoice.NONE),
                     directory);
@@ -294,7 +298,7 @@ public record SnapshotFileService(AppContext app) {
         if (DataDirectory.containing(file).isEmpty()) {
             return file;
         }
-        try (var rescue = RescueService.open(app, List.of(file), progress)) {
+        try (var rescue = RescueService.open(installer, machine, clock, List.of(file), progress)) {
             return rescue.snapshot(work, progress);
         }
     }

@@ -1,5 +1,6 @@
 package dev.quorate.app.status;
 
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -28,8 +29,8 @@ public record ActiveConditions(int format, List<Condition> conditions) {
     public static Optional<Condition> store(StoredClusterState state) throws IOException {
         return read(state).stream()
                 .filter(each ->
-                        each.type() == Condition.Type.STORE_UNREACHABLE
-                                || each.type() == Condition.Type.CLOCK_SKEW)
+                        each.reason() == Condition.Reason.STORE_UNREACHABLE
+                                || each.reason() == Condition.Reason.CLOCK_SKEW)
                 .findFirst();
     }
 

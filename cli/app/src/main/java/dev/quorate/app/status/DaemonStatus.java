@@ -1,5 +1,7 @@
 package dev.quorate.app.status;
 
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.manager.state.LockManager.Holder;
 
 import java.time.Instant;

@@ -1,7 +1,6 @@
 package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.app.AppContext;
 import dev.quorate.backup.inspect.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterContext;
@@ -13,7 +12,6 @@ import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.statefulset.RestoreAnnotation;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
@@ -30,18 +28,18 @@ public final class IncompleteLifecycle {
     /// Updates the record of an external cluster with the progress of a restore on its hosts.
     ///
     /// @param variables the environment, which may name a kubeconfig
-    public static void catchUp(Cluster cluster, Path stateRoot, Map<String, String> variables)
+    public static void catchUp(Cluster cluster, Map<String, String> variables)
             throws IOException, InterruptedException {
-        Nodes.catchUp(cluster, stateRoot);
+        Nodes.catchUp(cluster, cluster.managerState().root());
         RestoreAnnotation.catchUp(cluster, variables);
     }
 
     /// Like [#requireNotRestoring], but first checks whether the restore has finished.
-    public static void requireRestored(AppContext app, Cluster cluster)
+    public static void requireRestored(Cluster cluster, Map<String, String> variables)
             throws IOException, InterruptedException {
         if (cluster.record().state() == State.RESTORING) {
-            catchUp(cluster, app.stateRoot(), app.variables());
-            var _ = cluster.observe(AppContext.PROBE_TIMEOUT);
+            catchUp(cluster, variables);
+            var _ = cluster.observe(Cluster.PROBE_TIMEOUT);
             requireNotRestoring(cluster.record());
         }
     }

@@ -1,8 +1,13 @@
 package dev.quorate.app.status;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.ClusterSummary;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.rules.LifecycleRules;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
@@ -12,13 +17,15 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /// Reports the status of clusters from the daemon's last probes and the state directory. It
 /// contacts no member and no backup store.
-public record LiveStatus(AppContext app, StatusService statuses, Probes probes) {
+public record LiveStatus(
+        Clusters clusters, InstantSource clock, StatusService statuses, Probes probes) {
     /// The daemon probes every few seconds, unless its loop hangs or fails.
     private static final Duration MAX_PROBE_AGE = Duration.ofMinutes(1);
 
@@ -34,7 +41,7 @@ public record LiveStatus(AppContext app, StatusService statuses, Probes probes) 
     }
 
     /// A completed probe, and the certificates as last read.
-    public record Probe(ClusterView view, List<Usable> certificates) {}
+    public record Probe(ClusterView view, List<Usable> certificates, ClusterFacts.Checks checks) {}
 
     /// The status of one cluster.
     ///
@@ -56,14 +63,14 @@ public record LiveStatus(AppContext app, StatusService statuses, Probes probes) 
 
     /// Returns the names of the clusters, except those that are known to be destroyed or forgotten.
     public List<String> names() throws IOException {
-        return app.managerState().clusters().stream()
+        return clusters.managerState().clusters().stream()
                 .filter(name -> lifecycle(name) != State.DESTROYED)
                 .toList();
     }
 
     private State lifecycle(String name) {
         try {
-            var state = app.managerState().cluster(name);
+            var state = clusters.managerState().cluster(name);
             return state.isPresent() ? state.get().record().state() : State.DESTROYED;
         } catch (OperatorException | IOException unreadable) {
             // The entry of the cluster reports the error.
@@ -86,7 +93,7 @@ public record LiveStatus(AppContext app, StatusService statuses, Probes probes) 
 
     /// Returns the rows of `cluster list`. An active cluster without a recent probe is `UNKNOWN`.
     public List<ClusterSummary> summaries() throws IOException, InterruptedException {
-        var oldest = app.clock().instant().minus(MAX_PROBE_AGE);
+        var oldest = clock.instant().minus(MAX_PROBE_AGE);
         return all().stream()
                 .map(entry ->
                         entry.status()
@@ -99,20 +106,15 @@ public record LiveStatus(AppContext app, StatusService statuses, Probes probes) 
 
     /// @throws OperatorException if the cluster does not exist, was destroyed or is unreadable
     public Entry cluster(String name) throws IOException, InterruptedException {
-        try (var cluster = app.open(name)) {
-            AppContext.requireNotDestroyed(cluster);
+        try (var cluster = clusters.open(name)) {
+            Clusters.requireNotDestroyed(cluster);
             var problem = problem(cluster);
             var probe = probes.last(name);
             if (probe.isEmpty()) {
                 return Entry.unknown(name, problem.orElse("the first probe has not finished"));
             }
             var view = probe.get().view();
-            var status =
-                    statuses.status(
-                            cluster,
-                            view,
-                            probe.get().certificates(),
-                            cluster.state().appliedIndexes());
+            var status = statuses.status(cluster, probe.get(), cluster.state().appliedIndexes());
             return new Entry(name, Optional.of(status), Optional.of(view.at()), problem);
         }
     }
@@ -121,7 +123,7 @@ public record LiveStatus(AppContext app, StatusService statuses, Probes probes) 
         if (standby()) {
             return Optional.of("this daemon is on standby: another daemon is active");
         }
-        return Conditions.lifecycle(cluster.record())
+        return LifecycleRules.ofRecord(cluster.record())
                 .map(Condition::message)
                 .or(() -> probes.failure(cluster.name()));
     }

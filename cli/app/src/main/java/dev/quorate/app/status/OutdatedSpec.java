@@ -4,11 +4,16 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -53,6 +58,27 @@ public final class OutdatedSpec {
                                                 spec.name(),
                                                 voters.size(),
                                                 String.join(", ", unknown))));
+    }
+
+    /// Refuses a plan that starts members and then removes some, before any member list is known.
+    public static Optional<Refuse> beforeStart(Cluster cluster, ClusterView view, PlanPreview plan)
+            throws IOException {
+        List<PlanStep> steps = plan.steps().stream().map(Decision.Proceed::step).toList();
+        long members = view.hosts().stream().filter(HostView::owned).count();
+        int desired = cluster.managedSpec().members();
+        if (view.quorum().held()
+                || members <= desired
+                || steps.stream().noneMatch(PlanStep.StartMember.class::isInstance)
+                || shrinking(cluster)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Refuse(
+                        ErrorCode.TOO_MANY_VOTERS,
+                        "the stored spec may be outdated: it has %s, but the hosts have %d"
+                                .formatted(Text.count(desired, "member"), members),
+                        "quorate member start -c %s  # starts the members, and removes none"
+                                .formatted(cluster.name())));
     }
 
     /// Returns whether the stored spec was edited, or a change of members was interrupted.

@@ -1,34 +1,29 @@
 package dev.quorate.app.status;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.ProcessorTime;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.status.Conditions.Diagnosis;
-import dev.quorate.backup.format.LineageId;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.ClusterSummary;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.DaemonDecision;
+import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverHeartbeat;
-import dev.quorate.backup.status.CurrentLineage;
-import dev.quorate.backup.status.StoreInventory;
-import dev.quorate.backup.store.StoreProtection;
-import dev.quorate.certs.CertificateStatus.Usable;
-import dev.quorate.manager.control.CertificateValidity;
+import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
-import dev.quorate.manager.plan.PlanPreview;
-import dev.quorate.manager.plan.model.ClusterHistory;
-import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
-import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Holder;
-import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
@@ -43,7 +38,8 @@ import java.util.Optional;
 
 /// Reports the status of clusters and of the daemon. It changes no cluster, but it updates a record
 /// that the hosts show to be outdated.
-public record StatusService(AppContext app) {
+public record StatusService(
+        Clusters clusters, ProcessorTime processor, Map<String, String> variables) {
     /// The default time that a member has to respond. A member that misses it gets
     /// [Probes#CONFIRM].
     public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
@@ -57,22 +53,45 @@ public record StatusService(AppContext app) {
     /// @param timeout how long each member has to respond
     public ClusterStatus status(@Nullable String name, Duration timeout)
             throws IOException, InterruptedException {
-        try (var cluster = app.open(name)) {
+        try (var cluster = clusters.open(name)) {
             return status(cluster, timeout);
         }
     }
 
     private ClusterStatus status(Cluster cluster, Duration timeout)
             throws IOException, InterruptedException {
-        AppContext.requireNotDestroyed(cluster);
-        IncompleteLifecycle.catchUp(cluster, app.stateRoot(), app.variables());
+        Clusters.requireNotDestroyed(cluster);
+        IncompleteLifecycle.catchUp(cluster, variables);
         var indexes = cluster.state().appliedIndexes();
         var view = cluster.observeForStatus(timeout, Probes.CONFIRM);
         if (archiveContradicts(cluster.state(), view)) {
             view = cluster.observeForStatus(Probes.CONFIRM, Probes.CONFIRM);
         }
         var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
-        return status(cluster, view, certificates, indexes);
+        var checks =
+                new ClusterFacts.Checks(
+                        view.quorumInDoubt() && processor.starved(),
+                        snapshotsDenied(cluster, view, timeout));
+        return status(cluster, new LiveStatus.Probe(view, certificates, checks), indexes);
+    }
+
+    /// HashKV needs the same permission as a snapshot
+    /// (`server/etcdserver/api/v3rpc/maintenance.go`, 3.4 to 3.7). etcd rejects a future revision
+    /// after that check, and before it reads any data.
+    private static Optional<String> snapshotsDenied(
+            Cluster cluster, ClusterView view, Duration timeout) throws InterruptedException {
+        Optional<MemberView> member =
+                view.voters().stream().filter(MemberView::healthy).findFirst();
+        try {
+            if (member.isPresent()) {
+                var _ = cluster.etcd().hash(member.get().endpoint(), Long.MAX_VALUE, timeout);
+            }
+        } catch (EtcdException rejected) {
+            if (rejected.kind() == EtcdException.Kind.DENIED) {
+                return Optional.ofNullable(rejected.getMessage());
+            }
+        }
+        return Optional.empty();
     }
 
     /// Returns whether probes that timed out suggest an outage, although the archive has just
@@ -89,180 +108,70 @@ public record StatusService(AppContext app) {
     }
 
     /// Evaluates a completed probe.
-    ClusterStatus status(
-            Cluster cluster,
-            ClusterView view,
-            List<Usable> certificates,
-            Map<MemberId, Long> indexes)
-            throws IOException, InterruptedException {
-        var expiry = certificates.stream().map(Usable::notAfter).min(Comparator.naturalOrder());
-        var operation = cluster.state().locks().holder(Role.OPERATION);
-        // A diagnosis reads the whole journal, so it is skipped while all members are healthy.
-        var diagnosis =
-                cluster.isExternal()
-                                || Availability.of(cluster.spec(), view, Diagnosis.NONE).isEmpty()
-                        ? Diagnosis.NONE
-                        : diagnose(cluster, view, cluster.history(new Intent.Repair(), indexes));
-        var incomplete = IncompleteLifecycle.of(cluster);
-        if (incomplete.isPresent()) {
-            // The holder of the lock may be finishing the creation or destruction right now.
-            diagnosis =
-                    new Diagnosis(
-                            diagnosis.stopped(),
-                            incomplete.filter(_ -> operation.isEmpty()).map(Refuse::remedy));
-        }
-        var recovery = BackupStatus.of(cluster, app.clock());
-        var store = ActiveConditions.store(cluster.state()).filter(_ -> recovery.daemonRunning());
-        var conditions =
-                Conditions.of(cluster.state(), view, recovery, certificates, store, diagnosis);
-        var incidents = Incident.of(conditions, Optional.of(new Incident.Context(view, recovery)));
-        var health = Health.of(conditions);
-        var quorum = view.quorum();
-        return new ClusterStatus(
-                cluster.name(),
-                cluster.isExternal() ? "external" : "managed",
-                health != Health.UNKNOWN,
-                view.membership().map(list -> "%016x".formatted(list.clusterId())).orElse(""),
-                lineage(cluster, view),
-                health,
-                conditions,
-                incidents,
-                new ClusterStatus.QuorumStatus(
-                        quorum.voters(),
-                        quorum.healthy(),
-                        quorum.required(),
-                        quorum.faultTolerance()),
-                view.leader().map(leader -> leader.member().id().toString()),
-                Optional.of(view.revision()).filter(revision -> revision > 0),
-                view.membership().map(Membership::confirmed).orElse(false),
-                MemberStatus.of(view, diagnosis.stopped()),
-                new ClusterStatus.BackupTarget(
-                        ClusterStore.address(app.managerState(), cluster).toString(),
-                        !cluster.spec().backup().recipients().isEmpty(),
-                        StoreCondition.inventory(cluster.state(), cluster.spec())
-                                .map(StoreInventory::protection)
-                                .orElse(StoreProtection.UNKNOWN)
-                                .text()),
-                recovery,
-                new ClusterStatus.Certificates(expiry.map(Text::time)),
-                operation.map(holder ->
-                        new ClusterStatus.RunningOperation(
-                                holder.command(), holder.user(), holder.since(), holder.pid())),
-                RemediationStatus.of(cluster, view.at()),
-                next(incidents, health));
-    }
-
-    /// Joins the remedies of the incidents behind the verdict, or of the warnings if the cluster is
-    /// healthy.
-    private static Optional<String> next(List<Incident> incidents, Health health) {
-        return incidents.stream()
-                .filter(incident ->
-                        health == Health.HEALTHY
-                                ? incident.first().needsAttention()
-                                : incident.first().affectsHealth())
-                .flatMap(incident -> incident.next().stream())
-                .flatMap(String::lines)
-                .distinct()
-                .reduce((first, second) -> first + "\n" + second);
-    }
-
-    /// Asks the planner whether it would refuse to repair the cluster.
-    private static Diagnosis diagnose(Cluster cluster, ClusterView view, ClusterHistory history)
+    ClusterStatus status(Cluster cluster, LiveStatus.Probe probe, Map<MemberId, Long> indexes)
             throws IOException {
-        var stopped = history.remediation().stopped();
-        var preview = PlanPreview.of(cluster.spec(), view, history, view.at());
-        // Recording a member ID is bookkeeping, not a repair.
-        var repairsNothing =
-                preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
-        if (preview.end() instanceof Refuse refuse && refuse.code() == ErrorCode.STRAY_LEARNER) {
-            // A repair has no use for the learner of an interrupted replacement.
-            var open =
-                    cluster.state()
-                            .journal()
-                            .open()
-                            .filter(each -> each.intent() instanceof Intent.Replace);
-            if (open.isPresent()) {
-                return new Diagnosis(stopped, Optional.of("quorate ops resume " + open.get().id()));
-            }
-        }
-        var outdated = OutdatedSpec.of(cluster, view);
-        return new Diagnosis(
-                stopped,
-                outdated.isPresent()
-                        ? outdated.map(Refuse::remedy)
-                        : repairsNothing
-                                        && preview.end() instanceof Refuse refuse
-                                        && refuse.code() != ErrorCode.PAUSED
-                                ? Optional.of(refuse.remedy())
-                                : Optional.empty());
-    }
-
-    /// Returns the lineage ID. If no member responds, the cluster ID comes from the journal.
-    private static Optional<String> lineage(Cluster cluster, ClusterView view)
-            throws IOException, InterruptedException {
-        var reported = view.membership().map(Membership::clusterId);
-        var clusterId =
-                reported.isPresent() || cluster.isExternal()
-                        ? reported
-                        : cluster.context().recordedClusterId();
-        var incarnation = cluster.record().incarnation();
-        var first = clusterId.map(id -> LineageId.of(id, incarnation));
-        // After a rollback, the cluster has the same ID but a later lineage.
-        return CurrentLineage.read(cluster.state())
-                .map(CurrentLineage::lineage)
-                .filter(last -> first.isEmpty() || last.startsWith(first.get().clusterId()))
-                .or(() -> first.map(LineageId::text));
+        ClusterFacts.Diagnosis diagnosis = new Diagnoser(cluster, probe.view()).diagnose(indexes);
+        var reader = FactReader.of(cluster);
+        boolean running = reader.daemonState() == ClusterFacts.DaemonState.RUNNING;
+        BackupStatus backups =
+                FactReader.backups(cluster.state(), cluster.spec(), running, cluster.clock());
+        Optional<Condition> store =
+                running ? ActiveConditions.store(cluster.state()) : Optional.empty();
+        return StatusRules.status(
+                reader.read(probe, backups, store, diagnosis), cluster.backupStore());
     }
 
     /// Lists all clusters. A cluster with unreadable files causes a warning and does not hide the
     /// others.
     public List<ClusterSummary> list(boolean includeDestroyed, ProgressListener progress)
             throws IOException, InterruptedException {
-        var clusters = new ArrayList<ClusterSummary>();
-        for (var name : app.managerState().clusters()) {
-            try (var cluster = app.clusters().open(name)) {
+        var rows = new ArrayList<ClusterSummary>();
+        for (var name : clusters.managerState().clusters()) {
+            try (var cluster = clusters.registry().open(name)) {
                 var state = cluster.record().state();
                 var version =
                         Optional.of(
-                                cluster.spec() instanceof ManagedSpec spec
-                                        ? spec.version().toString()
-                                        : "unknown");
+                                cluster.spec()
+                                        .desiredVersion()
+                                        .map(Object::toString)
+                                        .orElse("unknown"));
                 if (state != State.DESTROYED) {
                     var status = status(cluster, PROBE_TIMEOUT);
-                    clusters.add(ClusterSummary.of(status).in(state));
+                    rows.add(ClusterSummary.of(status).in(state));
                 } else if (includeDestroyed) {
-                    clusters.add(
+                    boolean forgotten = !cluster.can(Capability.PROVISION);
+                    rows.add(
                             new ClusterSummary(
                                     name,
-                                    cluster.isExternal() ? "FORGOTTEN" : state.name(),
-                                    Optional.of(0).filter(_ -> !cluster.isExternal()),
+                                    forgotten ? "FORGOTTEN" : state.name(),
+                                    forgotten ? Optional.empty() : Optional.of(0),
                                     version,
                                     Optional.empty()));
                 }
             } catch (OperatorException | IOException e) {
                 warnUnreadable(progress, name, e);
-                clusters.add(ClusterSummary.unknown(name));
+                rows.add(ClusterSummary.unknown(name));
             }
         }
-        return clusters;
+        return rows;
     }
 
     /// Returns the status of the daemon. A cluster with unreadable files causes a warning and does
     /// not hide the others.
     public DaemonStatus daemon(ProgressListener progress) throws IOException {
-        var directory = app.managerState();
+        var directory = clusters.managerState();
         // One request replaces several for each cluster.
         directory.stateStore().cache();
         var daemons =
                 directory.daemons().stream().sorted(Comparator.comparing(Holder::since)).toList();
         var daemon = daemons.stream().findFirst();
-        var clusters = new ArrayList<DaemonStatus.Entry>();
+        var rows = new ArrayList<DaemonStatus.Entry>();
         for (var name : directory.clusters()) {
             try {
                 var state = directory.cluster(name).orElseThrow();
                 if (state.record().state() != State.DESTROYED) {
                     var owner = directory.daemon(state).map(DaemonStatus.Instance::of);
-                    clusters.add(
+                    rows.add(
                             new DaemonStatus.Entry(
                                     name,
                                     owner,
@@ -273,7 +182,7 @@ public record StatusService(AppContext app) {
                 }
             } catch (OperatorException | IOException e) {
                 warnUnreadable(progress, name, e);
-                clusters.add(
+                rows.add(
                         new DaemonStatus.Entry(
                                 name, Optional.empty(), Optional.empty(), List.of()));
             }
@@ -285,7 +194,7 @@ public record StatusService(AppContext app) {
                 daemon.map(Holder::user),
                 directory.stateStore().shared(),
                 daemons.stream().map(DaemonStatus.Instance::of).toList(),
-                clusters);
+                rows);
     }
 
     /// Warns that a cluster's files in the state directory cannot be read.

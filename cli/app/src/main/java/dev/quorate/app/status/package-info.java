@@ -1,4 +1,4 @@
-/// Computes cluster status: conditions, health and RPO.
+/// Gathers the facts about a cluster, and reports the status of clusters and of the daemon.
 @NullMarked
 package dev.quorate.app.status;
 

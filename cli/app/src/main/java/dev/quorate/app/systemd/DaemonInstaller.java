@@ -10,14 +10,16 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
 import dev.quorate.Text;
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.ExternalCommand;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
@@ -35,7 +37,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// Writes, enables and starts the daemon's systemd unit, and checks that the daemon works there.
-public record DaemonInstaller(AppContext app) {
+public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine machine) {
     /// The settings that the unit takes from the environment. They hold no secrets.
     private static final List<String> SETTINGS =
             List.of(
@@ -75,8 +77,8 @@ public record DaemonInstaller(AppContext app) {
     /// @param copyCredentials whether to copy the `AWS_*` and proxy variables if a cluster uses S3
     public Plan plan(DaemonConfig config, DaemonOptions options, boolean copyCredentials)
             throws IOException {
-        var root = app.stateRoot();
-        var user = Files.exists(root) ? Files.getOwner(root).getName() : app.machine().userName();
+        var root = clusters.stateRoot();
+        var user = Files.exists(root) ? Files.getOwner(root).getName() : machine.userName();
         var launcher = Path.of(System.getProperty("quorate.launcher", "/usr/bin/quorate"));
         var installed =
                 Files.isReadable(UnitFiles.UNIT)
@@ -89,7 +91,7 @@ public record DaemonInstaller(AppContext app) {
         }
         // The shared state must be the one that this command sees.
         environment.keySet().removeIf(name -> name.startsWith(EtcdStateSettings.URL));
-        environment.putAll(app.variables());
+        environment.putAll(machine.environment());
         environment.keySet().retainAll(SETTINGS);
         environment.values().removeIf(String::isEmpty);
         environment.put("QUORATE_HOME", root.toString());
@@ -112,15 +114,14 @@ public record DaemonInstaller(AppContext app) {
             changes.addAll(differences(installed, unit.lines().toList()));
         }
 
-        var clusters = new ArrayList<String>();
+        var names = new ArrayList<String>();
         var usesS3 = false;
-        for (var name : app.managerState().clusters()) {
-            try (var cluster = app.open(name)) {
+        for (var name : clusters.managerState().clusters()) {
+            try (var cluster = clusters.open(name)) {
                 if (cluster.record().state() != State.DESTROYED) {
-                    clusters.add(name);
+                    names.add(name);
                     usesS3 |=
-                            ClusterStore.address(app.managerState(), cluster)
-                                            instanceof StoreAddress.S3
+                            cluster.backupStore() instanceof StoreAddress.S3
                                     || cluster.spec().backup().secondary().orElse(null)
                                             instanceof StoreAddress.S3;
                 }
@@ -130,10 +131,10 @@ public record DaemonInstaller(AppContext app) {
                 UnitFiles.UNIT,
                 user,
                 root,
-                clusters,
+                names,
                 UnitFiles.CREDENTIALS,
                 // Another machine may add a cluster to a shared state at any time.
-                copyCredentials && (usesS3 || app.managerState().stateStore().shared())
+                copyCredentials && (usesS3 || clusters.managerState().stateStore().shared())
                         ? List.copyOf(awsVariables().keySet())
                         : List.of(),
                 unit,
@@ -154,7 +155,7 @@ public record DaemonInstaller(AppContext app) {
     }
 
     private SortedMap<String, String> awsVariables() {
-        var variables = new TreeMap<>(app.variables());
+        var variables = new TreeMap<>(machine.environment());
         // An empty proxy variable is copied too, because it turns the proxy off.
         variables
                 .entrySet()
@@ -176,9 +177,9 @@ public record DaemonInstaller(AppContext app) {
                     "quorate daemon run  # under your own process supervisor");
         }
         var home = plan.stateDirectory().toString();
-        if (!app.machine().root()) {
+        if (!machine.root()) {
             var preserved = new ArrayList<>(plan.variables());
-            SETTINGS.stream().filter(app.variables()::containsKey).forEach(preserved::add);
+            SETTINGS.stream().filter(machine.environment()::containsKey).forEach(preserved::add);
             throw refusal(
                     Failure.HOST_ACCESS,
                     "only root can write " + plan.unitFile(),
@@ -205,8 +206,8 @@ public record DaemonInstaller(AppContext app) {
         if (plan.variables().contains("AWS_SECRET_ACCESS_KEY")
                 && Files.exists(plan.credentialsFile())) {
             for (var name : plan.clusters()) {
-                try (var cluster = app.open(name);
-                        var store = ClusterStore.open(app.managerState(), cluster)) {
+                try (var cluster = clusters.open(name);
+                        var store = ClusterStore.open(stores, cluster)) {
                     var _ = store.repository().namedSigner();
                 }
             }

@@ -1,6 +1,6 @@
 package dev.quorate.app.wiring;
 
-import dev.quorate.app.AppContext;
+import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.StateService;
@@ -10,18 +10,26 @@ import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.backup.ArchiveService;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.PruneService;
+import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.VerifyService;
 import dev.quorate.app.certs.CaRotationService;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.cluster.LocalHostAllocator;
 import dev.quorate.app.cluster.MemberService;
 import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.cluster.PauseService;
 import dev.quorate.app.cluster.QuarantineService;
 import dev.quorate.app.cluster.RolloutService;
+import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.app.doctor.Doctor;
+import dev.quorate.app.host.ClusterBinaries;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.jobs.DrillJob;
 import dev.quorate.app.jobs.Jobs;
@@ -29,10 +37,13 @@ import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.maintenance.DefragService;
 import dev.quorate.app.maintenance.LoadTestService;
 import dev.quorate.app.notify.NotificationService;
+import dev.quorate.app.recovery.DataTargets;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.recovery.ManagerRecovery;
 import dev.quorate.app.recovery.QuorumStarter;
+import dev.quorate.app.recovery.SourcePlanner;
+import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.app.restore.KubeRestoreService;
@@ -41,98 +52,193 @@ import dev.quorate.app.restore.RunbookService;
 import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.StatusService;
+import dev.quorate.app.systemd.DaemonInstaller;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.local.FreePorts;
+import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 
 /// Creates every service with its collaborators. The front ends get their services here, and no
 /// service knows this class.
 ///
 /// Services are cheap and keep no connections, so each call creates a new one.
-public record Services(AppContext app) {
+public final class Services {
+    private final Map<String, String> variables;
+    private final Ports ports;
+    private final Clusters clusters;
+
+    /// @param variables the environment variables of the process
+    public Services(Map<String, String> variables, Ports ports) {
+        this.variables = variables;
+        this.ports = ports;
+        this.clusters = new Clusters(variables, ports.state(), ports.connector(), ports.ids());
+    }
+
+    /// Returns the services with the real ports.
+    public static Services system(Map<String, String> variables, InstantSource clock) {
+        return new Services(variables, Ports.system(variables, clock));
+    }
+
+    public Ports ports() {
+        return ports;
+    }
+
+    public InstantSource clock() {
+        return ports.clock();
+    }
+
+    public Machine machine() {
+        return Machine.current().withVariables(variables);
+    }
+
+    /// Returns the same instance each time. It owns the connection to a shared state.
+    public Clusters clusters() {
+        return clusters;
+    }
+
+    public Repositories repositories() {
+        return new Repositories(clusters, ports.stores());
+    }
+
+    public ClusterBinaries clusterBinaries() {
+        return new ClusterBinaries(clusters, ports.installer(), machine());
+    }
+
+    public SpecLoader specs() {
+        return new SpecLoader(clusters, localHosts(), ports.installer());
+    }
+
+    private LocalHostAllocator localHosts() {
+        return new LocalHostAllocator(clusters, freePorts());
+    }
+
+    public PortChooser freePorts() {
+        return (pairs, claimed) -> {
+            String first = variables.getOrDefault("QUORATE_FIRST_PORT", "");
+            PortChooser chooser =
+                    first.isEmpty() ? FreePorts.of(clusters.stateRoot()) : FreePorts.from(first);
+            return chooser.choose(pairs, claimed);
+        };
+    }
+
+    public Doctor doctor() {
+        return new Doctor(clusters, machine(), freePorts(), clock());
+    }
+
+    public DaemonInstaller daemonInstaller() {
+        return new DaemonInstaller(clusters, ports.stores(), machine());
+    }
+
+    public ServerCheck serverCheck(Servers servers) {
+        return new ServerCheck(clusters, ports.installer(), servers);
+    }
+
+    public EscrowService escrows(ManagerState state) {
+        return new EscrowService(state, ports.connector(), ports.stores());
+    }
+
+    public RescueService rescue(List<Path> paths, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return RescueService.open(ports.installer(), machine(), clock(), paths, progress);
+    }
+
     public AccessService access() {
-        return new AccessService(app);
+        return new AccessService(clusters, machine(), clock());
     }
 
     public ActivityService activity(AgeIdentities identities) {
-        return new ActivityService(app, this::restores, identities);
+        return new ActivityService(clusters, repositories(), clock(), this::restores, identities);
     }
 
     public AdoptionService adoption() {
-        return new AdoptionService(app);
+        return new AdoptionService(clusters, specs(), repositories(), clusterBinaries(), clock());
     }
 
     public ArchiveService archive(BackupScope scope) {
-        return new ArchiveService(app.clock(), scope);
+        return new ArchiveService(clock(), scope);
     }
 
     public BackupService backups(BackupScope scope) {
-        return new BackupService(app.clock(), scope);
+        return new BackupService(clock(), scope);
     }
 
     public CaRotationService caRotation() {
-        return new CaRotationService(changes(), app.clock());
+        return new CaRotationService(changes(), clock());
     }
 
     public CertificateService certificates() {
-        return new CertificateService(app);
+        return new CertificateService(clock());
     }
 
     public ChangeService changes() {
-        return new ChangeService(app);
+        return new ChangeService(clusters, ports.installer(), repositories(), ports.restoreTool());
     }
 
     public ClusterCreator creator() {
-        return new ClusterCreator(app, changes());
+        return new ClusterCreator(clusters, specs(), ports.stores(), clock(), changes());
     }
 
-    public ClusterService clusters() {
-        return new ClusterService(app, changes(), rollouts());
+    public ClusterService clusterChanges() {
+        return new ClusterService(specs(), ports.installer(), machine(), changes(), rollouts());
     }
 
     public DefragService defrag() {
-        return new DefragService(changes(), app.clock());
+        return new DefragService(changes(), clock());
     }
 
     public DrillService drills(BackupScope scope) {
-        return new DrillService(app, scope);
+        return new DrillService(clusterBinaries(), machine(), freePorts(), clock(), scope);
     }
 
     public EtcdReleaseService releases() {
-        return new EtcdReleaseService(app);
+        return new EtcdReleaseService(machine());
     }
 
     public InPlaceService inPlace() {
-        return new InPlaceService(app, changes(), rollouts(), snapshotFiles(), this::restores);
+        return new InPlaceService(
+                clusters,
+                new DataTargets(changes(), specs(), repositories(), variables),
+                new SourcePlanner(repositories(), snapshotFiles(), this::restores),
+                repositories(),
+                clusterBinaries(),
+                ports.restoreTool());
     }
 
-    public InventoryService inventory(Cluster cluster) throws IOException {
-        return new InventoryService(app.managerState(), cluster, app.clock());
+    public InventoryService inventory(Cluster cluster) {
+        return new InventoryService(ports.stores(), cluster);
     }
 
     public Jobs jobs(ClusterReconciler.Binaries binaries, AgeIdentities identities)
             throws IOException {
         return Jobs.all(
-                app.managerState(),
-                app.clock(),
-                new DrillJob(app, this::drills, binaries, identities));
+                clusters.managerState(),
+                ports.connector(),
+                ports.stores(),
+                new DrillJob(
+                        repositories(), freePorts(), clock(), this::drills, binaries, identities));
     }
 
     public KeyRestoreService keyRestores(BackupScope scope) {
-        return new KeyRestoreService(app, scope);
+        return new KeyRestoreService(clusters, clock(), scope);
     }
 
     public KubeRestoreService kubeRestores(BackupScope scope, ObjectDecoder decoder) {
-        return new KubeRestoreService(app.clock(), scope, keyRestores(scope), decoder);
+        return new KubeRestoreService(clock(), scope, keyRestores(scope), decoder);
     }
 
     public LiveStatus liveStatus(LiveStatus.Probes probes) {
-        return new LiveStatus(app, status(), probes);
+        return new LiveStatus(clusters, clock(), status(), probes);
     }
 
     public LoadTestService loadTests() {
@@ -141,31 +247,38 @@ public record Services(AppContext app) {
 
     public ManagerRecovery managerRecovery(
             StoreAddress address, AgeIdentities identities, List<String> trusted) {
-        return new ManagerRecovery(app, status(), address, identities, trusted);
+        return new ManagerRecovery(
+                clusters,
+                ports.connector(),
+                ports.stores(),
+                status(),
+                address,
+                identities,
+                trusted);
     }
 
     public MemberService members() {
-        return new MemberService(app, changes());
+        return new MemberService(localHosts(), changes());
     }
 
     public NotificationService notifications() {
-        return new NotificationService(app);
+        return new NotificationService(clusters, clock());
     }
 
     public OperationService operations() {
-        return new OperationService(app, changes());
+        return new OperationService(clusters, changes());
     }
 
     public PauseService pauses() {
-        return new PauseService(app);
+        return new PauseService(clusters, clock());
     }
 
     public PruneService pruning(BackupScope scope) {
-        return new PruneService(app.clock(), scope);
+        return new PruneService(clock(), scope);
     }
 
     public QuarantineService quarantine() {
-        return new QuarantineService(app.clock());
+        return new QuarantineService(clock());
     }
 
     public QuorumStarter quorumStarter(
@@ -174,36 +287,40 @@ public record Services(AppContext app) {
     }
 
     public RestoreService restores(BackupScope scope) {
-        return new RestoreService(app, scope);
+        return new RestoreService(clusters, specs(), ports.installer(), clock(), scope);
     }
 
     public RolloutService rollouts() {
-        return new RolloutService(app, changes());
+        return new RolloutService(ports.installer(), changes());
     }
 
     public RunbookService runbooks() {
-        return new RunbookService(app);
+        return new RunbookService(clusters, repositories(), clock());
     }
 
     public ScheduleService schedules() {
         return new ScheduleService(
-                app,
-                progress -> jobs(version -> app.binaries(version, progress), AgeIdentities.NONE));
+                clusters,
+                clock(),
+                progress ->
+                        jobs(
+                                version -> ports.installer().binaries(version, progress),
+                                AgeIdentities.NONE));
     }
 
     public SnapshotFileService snapshotFiles() {
-        return new SnapshotFileService(app);
+        return new SnapshotFileService(clusters, ports.installer(), machine(), clock());
     }
 
     public StateService state() {
-        return new StateService(app);
+        return new StateService(clusters, variables);
     }
 
     public StatusService status() {
-        return new StatusService(app);
+        return new StatusService(clusters, ports.processor(), variables);
     }
 
     public VerifyService verification(BackupScope scope) {
-        return new VerifyService(app.clock(), scope);
+        return new VerifyService(clock(), scope);
     }
 }

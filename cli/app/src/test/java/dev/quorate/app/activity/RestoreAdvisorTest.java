@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.app.TestState;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.backup.DeletionBurst;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import org.junit.jupiter.api.Test;
@@ -85,7 +84,7 @@ class RestoreAdvisorTest {
     void refusesAThirdPlanUntilAnotherHasEnded(@TempDir Path stateRoot) throws Exception {
         var state = new TestState(stateRoot);
         state.register("dev");
-        var activity = new Services(state.app()).activity(AgeIdentities.NONE);
+        var activity = state.services().activity(AgeIdentities.NONE);
         var plan =
                 new RestoreAdvice(
                         Optional.empty(), Optional.empty(), List.of(), List.of(), List.of());

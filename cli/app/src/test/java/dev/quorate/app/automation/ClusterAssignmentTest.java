@@ -14,7 +14,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
 import dev.quorate.app.automation.ClusterAssignment.Assignment;
 import dev.quorate.app.status.ActiveConditions;
-import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -209,10 +209,16 @@ class ClusterAssignmentTest {
     @Test
     void asksForAFailingClusterAfterADelayAndDoesNotPassItBack() throws Exception {
         monitor(first, "a");
-        var type = Condition.Type.STORE_UNREACHABLE;
+        var type = Condition.Reason.STORE_UNREACHABLE;
         var failure =
                 new Condition(
-                        type, type.severity(), "", "down", Optional.empty(), Optional.empty());
+                        type.type(),
+                        type,
+                        type.severity(),
+                        "",
+                        "down",
+                        Optional.empty(),
+                        Optional.empty());
         ActiveConditions.write(first.directory.clusterDirectory("a"), List.of(failure));
         assertThat(second.considersClaim()).isFalse();
         advance(14);

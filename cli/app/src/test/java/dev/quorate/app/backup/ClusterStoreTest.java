@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
@@ -39,7 +41,10 @@ class ClusterStoreTest {
                 new LocalClusterSpec((_, _) -> List.of(new PortPair(20_000, 21_000)), Set.of())
                         .create("dev", 1, EtcdVersion.DEFAULT, root.resolve("data"));
         cluster =
-                new ClusterRegistry(stateDirectory, InstantSource.system(), new SecureRandom())
+                new ClusterRegistry(
+                                stateDirectory,
+                                ClusterConnector.system(InstantSource.system()),
+                                new SecureRandom())
                         .prepare(spec, "", Optional.empty());
         Files.createDirectories(stateDirectory.store());
     }
@@ -68,7 +73,7 @@ class ClusterStoreTest {
         lastBackupWentTo(stateDirectory.store());
         var folder = stateDirectory.store().resolve("dev");
 
-        assertThatThrownBy(() -> ClusterStore.open(stateDirectory, cluster))
+        assertThatThrownBy(() -> ClusterStore.open(Stores::open, cluster))
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refusal -> {
@@ -79,14 +84,14 @@ class ClusterStoreTest {
                         });
 
         Files.createDirectory(folder);
-        ClusterStore.open(stateDirectory, cluster).close();
+        ClusterStore.open(Stores::open, cluster).close();
     }
 
     @Test
     void acceptsEmptyStoreAtNewAddress() throws Exception {
         lastBackupWentTo(stateDirectory.store().resolve("before"));
 
-        ClusterStore.open(stateDirectory, cluster).close();
+        ClusterStore.open(Stores::open, cluster).close();
 
         assertThat(stateDirectory.store()).isEmptyDirectory();
     }

@@ -33,7 +33,7 @@ class LastBackupTest {
     void open() throws IOException {
         var state = new TestState(directory.resolve("home"));
         state.register("dev");
-        cluster = state.app().clusters().open("dev");
+        cluster = state.services().clusters().registry().open("dev");
     }
 
     @AfterEach

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.sun.net.httpserver.HttpServer;
 
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Incident;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Incident;
 import dev.quorate.manager.json.RecordFile;
 
 import org.junit.jupiter.api.Test;
@@ -45,11 +45,12 @@ class OutboxTest {
     }
 
     private static void update(Outbox outbox, String cluster, String... members) {
-        var type = Condition.Type.MEMBER_UNHEALTHY;
+        var type = Condition.Reason.MEMBER_UNHEALTHY;
         var alerts =
                 Stream.of(members)
                         .map(member ->
                                 new Condition(
+                                        type.type(),
                                         type,
                                         type.severity(),
                                         member,

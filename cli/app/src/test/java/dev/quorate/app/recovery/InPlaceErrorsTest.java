@@ -28,7 +28,7 @@ class InPlaceErrorsTest {
     static void registerCluster(@TempDir Path directory) throws IOException {
         var state = new TestState(directory.resolve("home"));
         state.register("prod");
-        try (var cluster = state.app().open("prod")) {
+        try (var cluster = state.services().clusters().open("prod")) {
             active = cluster.record();
         }
     }
@@ -61,7 +61,7 @@ class InPlaceErrorsTest {
         var error = InPlaceErrors.unverified(denied, restoring());
 
         assertThat(error.unchanged()).contains("serve unverified data");
-        assertThat(error.remedy()).containsSubsequence("grant-role", RESTORE, "restore undo");
+        assertThat(error.remedy()).containsSubsequence("certs renew", RESTORE, "restore undo");
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.OperatorException;
 import dev.quorate.app.TestState;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence;
@@ -14,6 +13,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.drill.LatestDrill;
@@ -95,13 +95,12 @@ public class DrillServiceTest {
     void savesResultLocallyWhenBackupStoreIsUnreachable() throws Exception {
         var state = new TestState(directory.resolve("home"));
         state.register("dev");
-        var app = state.app();
-        try (var cluster = app.clusters().open("dev");
-                var scope = BackupScope.openConfigured(app.managerState(), cluster)) {
-            Files.move(app.managerState().store(), directory.resolve("away"));
+        var services = state.services();
+        try (var cluster = services.clusters().registry().open("dev");
+                var scope = BackupScope.openConfigured(Stores::open, cluster)) {
+            Files.move(services.clusters().managerState().store(), directory.resolve("away"));
 
-            assertThatThrownBy(() ->
-                            new Services(app).drills(scope).save(drill(100, 9, Optional.empty())))
+            assertThatThrownBy(() -> services.drills(scope).save(drill(100, 9, Optional.empty())))
                     .isInstanceOf(OperatorException.class);
 
             assertThat(LatestDrill.read(cluster.state())).map(LatestDrill::revision).contains(100L);

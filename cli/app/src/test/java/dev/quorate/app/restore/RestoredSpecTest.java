@@ -3,10 +3,9 @@ package dev.quorate.app.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.quorate.app.AppContext;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.TestState;
-import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.format.SignatureStatus;
@@ -54,12 +53,12 @@ class RestoredSpecTest {
             """;
 
     @TempDir Path directory;
-    private AppContext app;
+    private Services services;
     private Path store;
 
     @BeforeEach
     void createStore() throws Exception {
-        app = new TestState(directory.resolve("home")).app();
+        services = new TestState(directory.resolve("home")).services();
         store = Files.createDirectory(directory.resolve("store"));
     }
 
@@ -87,7 +86,13 @@ class RestoredSpecTest {
     private ManagedSpec local(String name, ClusterSpec source, boolean keepHistory)
             throws Exception {
         var cluster = new RestoreRequest.NewCluster(name, 1, Optional.empty(), Optional.empty());
-        return new RestoredSpec(app, cluster, plan(keepHistory), ProgressListener.NONE)
+        return new RestoredSpec(
+                        services.clusters(),
+                        services.specs(),
+                        Stores::open,
+                        cluster,
+                        plan(keepHistory),
+                        ProgressListener.NONE)
                 .build(Optional.of(source));
     }
 
@@ -135,8 +140,8 @@ class RestoredSpecTest {
         claim(key);
 
         try (var scope =
-                BackupScope.openForReading(
-                        app, "prod", Optional.of(new StoreAddress.Directory(store)))) {
+                services.repositories()
+                        .openForReading("prod", Optional.of(new StoreAddress.Directory(store)))) {
             assertThat(scope.spec()).isEmpty();
             assertThat(scope.trusting(List.of(key.verifyingKey().fingerprint())).spec())
                     .contains(source(MANAGED));

@@ -3,7 +3,7 @@ package dev.quorate.app.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.TestState;
-import dev.quorate.app.status.Conditions.Diagnosis;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -26,7 +26,7 @@ class AvailabilityTest {
             throws Exception {
         var state = new TestState(directory);
         state.register("dev");
-        try (var cluster = state.app().open("dev")) {
+        try (var cluster = state.services().clusters().open("dev")) {
             var owner =
                     new DataOwner(
                             true, "dev", "old", "dev-1", Optional.empty(), DataOwner.Stage.JOINED);
@@ -42,7 +42,13 @@ class AvailabilityTest {
                             .afterRestoreBegins();
             var view = new ClusterView(Instant.now(), Optional.empty(), List.of(host));
 
-            assertThat(Availability.of(cluster.spec(), view, Diagnosis.NONE))
+            assertThat(
+                            TestState.conditions(
+                                    cluster,
+                                    cluster.spec(),
+                                    view,
+                                    Condition.Type.AVAILABILITY,
+                                    Condition.Type.REDUNDANCY))
                     .extracting(Condition::message)
                     .containsExactly(
                             "no restored member is responding",
@@ -61,7 +67,7 @@ class AvailabilityTest {
             DataOwner.Stage stage, String message, @TempDir Path directory) throws Exception {
         var state = new TestState(directory);
         state.register("dev");
-        try (var cluster = state.app().open("dev")) {
+        try (var cluster = state.services().clusters().open("dev")) {
             var host =
                     new HostView(
                             cluster.spec().hosts().getFirst(),
@@ -75,7 +81,13 @@ class AvailabilityTest {
                             new ProbeResult.NoResponse(""));
             var view = new ClusterView(Instant.now(), Optional.empty(), List.of(host));
 
-            assertThat(Availability.of(cluster.spec(), view, Diagnosis.NONE))
+            assertThat(
+                            TestState.conditions(
+                                    cluster,
+                                    cluster.spec(),
+                                    view,
+                                    Condition.Type.AVAILABILITY,
+                                    Condition.Type.REDUNDANCY))
                     .extracting(Condition::message)
                     .contains("dev-1 " + message);
         }

@@ -3,6 +3,7 @@ package dev.quorate.app.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.TestState;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.observe.ClusterView;
 
 import org.junit.jupiter.api.io.TempDir;
@@ -40,7 +41,7 @@ class RiskConditionsTest {
             throws Exception {
         var state = new TestState(directory.resolve("home"));
         state.register("dev");
-        try (var cluster = state.app().clusters().open("dev")) {
+        try (var cluster = state.services().clusters().registry().open("dev")) {
             Files.writeString(
                     Files.createDirectories(cluster.state().directory().resolve("records"))
                             .resolve("last-backup.json"),
@@ -63,10 +64,10 @@ class RiskConditionsTest {
                             List.of(),
                             Optional.empty());
 
-            assertThat(new RiskConditions(cluster.state(), spec, view).all())
+            assertThat(TestState.conditions(cluster, spec, view, Condition.Type.CAPACITY))
                     .hasSize(warning.isEmpty() ? 0 : 1)
                     .allSatisfy(condition -> {
-                        assertThat(condition.type()).isEqualTo(Condition.Type.NOT_COMPACTED);
+                        assertThat(condition.reason()).isEqualTo(Condition.Reason.NOT_COMPACTED);
                         assertThat(condition.message()).contains(warning);
                     });
         }

@@ -1,7 +1,7 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.app.automation.StoreProbeResult;
-import dev.quorate.app.status.BackupStatus;
+import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.LatestBackup;

@@ -3,25 +3,31 @@ package dev.quorate.daemon.metrics;
 import dev.quorate.Deadline;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
+import dev.quorate.ProcessorTime;
 import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
-import dev.quorate.app.status.BackupStatus;
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Conditions;
-import dev.quorate.app.status.Incident;
+import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.LiveStatus;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.app.status.StatusService;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Incident;
+import dev.quorate.app.status.rules.AutomationRules;
+import dev.quorate.app.status.rules.LifecycleRules;
+import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.control.CertificateValidity;
+import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -38,6 +44,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +97,8 @@ public final class ClusterCollector implements ReconcileListener {
     private Optional<StoreProbeResult> store = Optional.empty();
     private Stopwatch sinceStoreProbe;
     private long reconcileErrors;
+    private final Instant since;
+    private ClusterFacts.Checks checks = ClusterFacts.Checks.NONE;
     private Optional<String> failure = Optional.empty();
     private volatile Stopwatch sinceProgress;
 
@@ -107,6 +116,7 @@ public final class ClusterCollector implements ReconcileListener {
         this.probeDurations = probeDurations;
         this.state = state;
         this.clock = clock;
+        this.since = clock.instant();
         this.monotonic = monotonic;
         this.sinceStoreProbe = Stopwatch.start(monotonic);
         this.sinceProgress = Stopwatch.start(monotonic);
@@ -118,7 +128,9 @@ public final class ClusterCollector implements ReconcileListener {
     public void observed(ClusterSpec spec, ClusterView view, Duration took) {
         progressed();
         probeDurations.observe(took.toNanos() / 1e9);
-        if (view.quorum().held() || took.compareTo(SLOW_PROBE) < 0 || spec.external().isEmpty()) {
+        if (view.quorum().held()
+                || took.compareTo(SLOW_PROBE) < 0
+                || spec.can(Capability.PROVISION)) {
             warmUp = Deadline.EXPIRED;
         }
         // If the doubt lasts, the cluster is reported as not monitored.
@@ -127,8 +139,13 @@ public final class ClusterCollector implements ReconcileListener {
         }
         sinceMonitored = Stopwatch.start(monotonic);
         // An external cluster has one certificate, which its owner renews without an operation.
-        var read = due() || spec.external().isPresent() ? readCertificates(spec) : certificates();
+        var read =
+                due() || !spec.can(Capability.ISSUE_CERTIFICATES)
+                        ? readCertificates(spec)
+                        : certificates();
+        boolean starved = view.quorumInDoubt() && ProcessorTime.SYSTEM.starved();
         synchronized (this) {
+            checks = new ClusterFacts.Checks(starved, Optional.empty());
             probe = Optional.of(new ClusterSample.Probe(spec, view));
             probeOutdated = false;
             certificates = read;
@@ -224,7 +241,7 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     synchronized Optional<LiveStatus.Probe> live() {
-        return probe.map(last -> new LiveStatus.Probe(last.view(), certificates));
+        return probe.map(last -> new LiveStatus.Probe(last.view(), certificates, checks));
     }
 
     synchronized Optional<String> failure() {
@@ -251,9 +268,11 @@ public final class ClusterCollector implements ReconcileListener {
                 notMonitored(false)
                         .map(added -> with(probed.orElse(List.of()), added))
                         .or(() -> probed);
+        // The alerts on members and quorum must not fire for timeouts that this process has caused.
+        boolean observed = conditions.map(StatusRules::observed).orElse(true);
         synchronized (this) {
             return new ClusterSample(
-                    probe,
+                    observed ? probe : Optional.empty(),
                     decision,
                     new TreeMap<>(decisions),
                     reconcileErrors,
@@ -289,15 +308,15 @@ public final class ClusterCollector implements ReconcileListener {
             }
             var kept = lifecycle == State.RESTORING ? active : List.<Condition>of();
             return Optional.of(
-                    record.flatMap(Conditions::lifecycle)
+                    record.flatMap(LifecycleRules::ofRecord)
                             .map(added -> with(kept, added))
                             .orElse(kept));
         }
         var reported =
-                active.stream().anyMatch(each -> each.type() == Condition.Type.NOT_MONITORED);
+                active.stream().anyMatch(each -> each.reason() == Condition.Reason.NOT_MONITORED);
         var known =
                 active.stream()
-                        .filter(each -> each.type() != Condition.Type.LIFECYCLE_INCOMPLETE)
+                        .filter(each -> each.reason() != Condition.Reason.LIFECYCLE_INCOMPLETE)
                         .toList();
         return notMonitored(reported)
                 .map(added -> with(active, added))
@@ -313,7 +332,7 @@ public final class ClusterCollector implements ReconcileListener {
                                         Optional.of(
                                                 new Incident.Context(
                                                         last.view(),
-                                                        BackupStatus.of(
+                                                        FactReader.backups(
                                                                 state, last.spec(), true, clock))),
                                 Optional.empty()));
     }
@@ -323,7 +342,10 @@ public final class ClusterCollector implements ReconcileListener {
                 .filter(_ -> warmUp.expired())
                 .flatMap(last ->
                         read(
-                                () -> conditions(BackupStatus.of(state, last.spec(), true, clock)),
+                                () ->
+                                        conditions(
+                                                FactReader.backups(
+                                                        state, last.spec(), true, clock)),
                                 Optional.empty()));
     }
 
@@ -348,11 +370,11 @@ public final class ClusterCollector implements ReconcileListener {
                         && age.compareTo(Metrics.STALL_TIMEOUT) < 0
                         && read(() -> state.locks().holder(Role.OPERATION).isPresent(), false);
         var text = cause.orElse("no probe has finished for " + Text.age(age));
-        return Optional.of(Conditions.notMonitored(state.name(), text)).filter(_ -> !excused);
+        return Optional.of(AutomationRules.notMonitored(state.name(), text)).filter(_ -> !excused);
     }
 
     private static List<Condition> with(List<Condition> kept, Condition added) {
-        var others = kept.stream().filter(each -> each.type() != added.type());
+        var others = kept.stream().filter(each -> each.reason() != added.reason());
         return Stream.concat(Stream.of(added), others).toList();
     }
 
@@ -367,9 +389,9 @@ public final class ClusterCollector implements ReconcileListener {
         var objective = lastProbe().flatMap(last -> last.spec().objectives().rpo()).isPresent();
         return found.stream()
                 .filter(each ->
-                        each.type() == Condition.Type.NOT_MONITORED
+                        each.reason() == Condition.Reason.NOT_MONITORED
                                 || (objective
-                                        ? each.type() == Condition.Type.RPO_MISSED
+                                        ? each.reason() == Condition.Reason.RPO_MISSED
                                         : each.concernsBackups()))
                 .findFirst()
                 .map(Condition::message);
@@ -382,8 +404,9 @@ public final class ClusterCollector implements ReconcileListener {
                 probed.isEmpty()
                         ? ActiveConditions.store(state)
                         : probed.get().condition(state.name());
-        var view = lastProbe().orElseThrow().view();
-        return Optional.of(Conditions.of(state, view, recovery, certificates(), failure));
+        ClusterFacts facts =
+                FactReader.inDaemon(state, since, live().orElseThrow(), recovery, failure);
+        return Optional.of(StatusRules.conditions(facts));
     }
 
     private ClusterSample.Stored stored() {
@@ -394,7 +417,7 @@ public final class ClusterCollector implements ReconcileListener {
                                 read(
                                         () ->
                                                 Optional.of(
-                                                        BackupStatus.of(
+                                                        FactReader.backups(
                                                                 state, probe.spec(), true, clock)),
                                         Optional.empty()));
         return new ClusterSample.Stored(

@@ -1,11 +1,12 @@
 package dev.quorate.daemon.metrics;
 
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Health;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Health;
 import dev.quorate.daemon.metrics.ClusterSample.Probe;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ReconcileStatus;
@@ -31,7 +32,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                             "Decisions made by this daemon",
                             kind.getValue());
         }
-        if (sample.probe().flatMap(probe -> probe.spec().external()).isEmpty()) {
+        if (sample.probe().map(probe -> probe.spec().can(Capability.CHANGE_MEMBERS)).orElse(true)) {
             series.gauge(
                     "quorate_auto_repair_enabled",
                     "1 if automatic repair is enabled, 0 after `cluster pause`",
@@ -48,13 +49,15 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                                     + " `critical`, `unknown`), 0 for the others",
                             health == Health.of(conditions));
         }
-        for (var type : Condition.Type.values()) {
-            series.with("type", type.text())
-                    .with("severity", type.severity().text())
+        for (var reason : Condition.Reason.values()) {
+            series.with("type", reason.type().text())
+                    .with("reason", reason.text())
+                    .with("severity", reason.severity().text())
                     .gauge(
                             "quorate_cluster_condition",
-                            "1 if the cluster has a condition of this type, otherwise 0",
-                            conditions.stream().anyMatch(condition -> condition.type() == type));
+                            "1 if the cluster has a condition with this reason, otherwise 0",
+                            conditions.stream()
+                                    .anyMatch(condition -> condition.reason() == reason));
         }
     }
 
@@ -88,7 +91,8 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                             + " reachable",
                     view.quorum().faultTolerance());
         }
-        if (probe.spec() instanceof ManagedSpec spec) {
+        if (probe.spec().can(Capability.PROVISION)) {
+            ManagedSpec spec = probe.spec().requireManaged();
             series.gauge(
                     "quorate_cluster_members_desired",
                     "Number of voters in the spec of a managed cluster",
@@ -106,7 +110,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
     private void member(Probe probe, MemberView member) {
         var view = probe.view();
         var own = series.with("member", label(member, view));
-        if (probe.spec().external().isEmpty() || member.state() != MemberView.State.UNKNOWN) {
+        if (probe.spec().can(Capability.PROVISION) || member.state() != MemberView.State.UNKNOWN) {
             own.gauge(
                     "quorate_member_healthy",
                     "1 if the member serves linearizable reads; omitted for a member of an external"

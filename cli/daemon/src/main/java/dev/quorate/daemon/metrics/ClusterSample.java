@@ -1,8 +1,8 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.app.automation.StoreProbeResult;
-import dev.quorate.app.status.BackupStatus;
-import dev.quorate.app.status.Condition;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;

@@ -3,10 +3,9 @@ package dev.quorate.web.pages;
 import dev.quorate.Text;
 import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.RestoreAdvice;
-import dev.quorate.app.status.BackupStatus;
-import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.Condition.Type;
-import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Condition.Reason;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -93,18 +92,19 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
         var quorum = status.quorum();
         return new Fact("Quorum", status.healthyVoters(), quorum.required() + " required")
                 .markedIf(quorum.healthy() < quorum.voters(), Mark.WARNING)
-                .markedFor(status, Type.QUORUM_LOST);
+                .markedFor(status, Reason.QUORUM_LOST);
     }
 
     private static Fact database(ClusterStatus status) {
         var size = status.databaseSize();
-        if (size.isEmpty() || !(status.spec() instanceof ManagedSpec spec)) {
+        var settings = status.spec().desiredSettings();
+        if (size.isEmpty() || settings.isEmpty()) {
             return new Fact(
                     "Database",
                     size.map(Text::size).orElse(UNKNOWN),
                     size.isEmpty() ? "" : "quota unknown");
         }
-        var quota = spec.etcd().quotaBytes();
+        var quota = settings.get().quotaBytes();
         var percent = size.get() * 100 / quota;
         return new Fact(
                         "Database",
@@ -136,7 +136,7 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                         "RPO",
                         Text.age(status.protection().rpo()),
                         objective.orElse("no objective"))
-                .markedFor(status, Type.RPO_MISSED);
+                .markedFor(status, Reason.RPO_MISSED);
     }
 
     private static Fact window(ClusterStatus status) {
@@ -172,8 +172,8 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                         recovery.archivedRevision()
                                 .map(revision -> "up to revision " + revision)
                                 .orElse(""))
-                .markedFor(status, Type.ARCHIVE_FAILING)
-                .markedFor(status, Type.SPOOL_FULL);
+                .markedFor(status, Reason.ARCHIVE_FAILING)
+                .markedFor(status, Reason.SPOOL_FULL);
     }
 
     private static Fact snapshot(BackupStatus recovery) {
@@ -201,8 +201,8 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                                                                 Duration.ofMillis(
                                                                         last.tookMillis())))))
                 .orElse(new Fact("Last drill", "never", ""))
-                .markedFor(status, Type.DRILL_FAILED)
-                .markedFor(status, Type.RTO_MISSED);
+                .markedFor(status, Reason.DRILL_FAILED)
+                .markedFor(status, Reason.RTO_MISSED);
     }
 
     private static Fact certificates(ClusterStatus status) {
@@ -219,13 +219,13 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                         "Certificates",
                         value.orElse(UNKNOWN),
                         expiry.map(TimeRange::day).orElse(""))
-                .markedFor(status, Type.CERTIFICATE_EXPIRING)
-                .markedFor(status, Type.CERTIFICATE_INVALID);
+                .markedFor(status, Reason.CERTIFICATE_EXPIRING)
+                .markedFor(status, Reason.CERTIFICATE_INVALID);
     }
 
-    private Fact markedFor(ClusterStatus status, Type type) {
+    private Fact markedFor(ClusterStatus status, Reason type) {
         return status.conditions().stream()
-                .filter(condition -> condition.type() == type)
+                .filter(condition -> condition.reason() == type)
                 .findFirst()
                 .map(condition -> markedIf(true, Mark.of(condition)))
                 .orElse(this);

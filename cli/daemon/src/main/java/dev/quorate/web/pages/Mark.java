@@ -2,8 +2,8 @@ package dev.quorate.web.pages;
 
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.inventory.BackupTimeline;
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.MemberStatus;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.MemberStatus;
 
 /// A shape and a color, so that no state is shown by color alone. The verdicts come first, worst
 /// first.

@@ -2,8 +2,8 @@ package dev.quorate.web.pages;
 
 import dev.quorate.Text;
 import dev.quorate.app.activity.BackupDay;
-import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.status.model.Incident;
 
 import java.time.Instant;
 import java.util.Comparator;

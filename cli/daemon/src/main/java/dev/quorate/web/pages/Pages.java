@@ -45,7 +45,7 @@ public record Pages(
                     Pages.class.getPackageName());
 
     public Pages(LiveStatus live, ActivityService activity, OperationService operations) {
-        this(live, activity, operations, new SlowResultCache<>(live.app().clock()));
+        this(live, activity, operations, new SlowResultCache<>(live.clock()));
     }
 
     @Override
@@ -105,7 +105,7 @@ public record Pages(
 
     private Response cluster(LiveStatus.Entry entry, Request request) throws IOException {
         var chart = chart(entry, activity.timeline(entry.name()), request);
-        try (var cluster = live.app().open(entry.name())) {
+        try (var cluster = live.clusters().open(entry.name())) {
             var history = operations.history(cluster).reversed();
             var frame = frame(entry, "Cluster", "?" + chart.range().query());
             return render(
@@ -254,6 +254,6 @@ public record Pages(
     }
 
     private Instant now() {
-        return live.app().clock().instant();
+        return live.clock().instant();
     }
 }

@@ -1,9 +1,9 @@
 package dev.quorate.web.pages;
 
 import dev.quorate.Text;
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Health;
 import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Health;
 
 import java.time.Duration;
 import java.time.Instant;

@@ -2,8 +2,8 @@ package dev.quorate.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Condition.Type;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -34,7 +34,7 @@ class ClusterCollectorTest {
         cluster = ClusterFixture.in(root, "dev").withBackup();
         collector = newMetrics().register(cluster.state());
         probe(1);
-        assertThat(after(0)).contains(Type.QUORUM_LOST);
+        assertThat(after(0)).contains(Reason.QUORUM_LOST);
     }
 
     private Metrics newMetrics() {
@@ -45,11 +45,11 @@ class ClusterCollectorTest {
         collector.observed(cluster.spec(), cluster.view(serving), Duration.ZERO);
     }
 
-    private List<Type> after(int seconds) {
+    private List<Reason> after(int seconds) {
         now = now.plusSeconds(seconds);
         elapsed = elapsed.plusSeconds(seconds);
         active = collector.conditions(active).orElseThrow();
-        return active.stream().map(Condition::type).toList();
+        return active.stream().map(Condition::reason).toList();
     }
 
     private void enter(State state) throws IOException {
@@ -59,15 +59,15 @@ class ClusterCollectorTest {
     @Test
     void reportsAfterAMinuteWithoutAProbeAndWithholdsTheHeartbeat() {
         collector.failed("unknown field");
-        assertThat(after(59)).doesNotContain(Type.NOT_MONITORED);
+        assertThat(after(59)).doesNotContain(Reason.NOT_MONITORED);
 
         after(1);
 
-        assertThat(after(2)).containsOnlyOnce(Type.NOT_MONITORED, Type.QUORUM_LOST);
+        assertThat(after(2)).containsOnlyOnce(Reason.NOT_MONITORED, Reason.QUORUM_LOST);
         assertThat(collector.backupProblem(active))
                 .hasValue("the cluster is not monitored: unknown field");
         probe(3);
-        assertThat(after(2)).doesNotContain(Type.NOT_MONITORED, Type.QUORUM_LOST);
+        assertThat(after(2)).doesNotContain(Reason.NOT_MONITORED, Reason.QUORUM_LOST);
     }
 
     @Test
@@ -75,10 +75,10 @@ class ClusterCollectorTest {
         collector = newMetrics().register(cluster.state());
         assertThat(collector.conditions(active)).isEmpty();
 
-        assertThat(after(60)).contains(Type.NOT_MONITORED, Type.QUORUM_LOST);
+        assertThat(after(60)).contains(Reason.NOT_MONITORED, Reason.QUORUM_LOST);
         assertThat(collector.sample(Optional.empty()).conditions().orElseThrow())
-                .extracting(Condition::type)
-                .containsExactly(Type.NOT_MONITORED);
+                .extracting(Condition::reason)
+                .containsExactly(Reason.NOT_MONITORED);
     }
 
     @Test
@@ -100,14 +100,14 @@ class ClusterCollectorTest {
 
         collector.observed(spec, cluster.view(3), timedOut);
         collector.observed(spec, cluster.view(1), timedOut);
-        assertThat(after(2)).contains(Type.QUORUM_LOST);
+        assertThat(after(2)).contains(Reason.QUORUM_LOST);
     }
 
     @Test
     void operationMayDelayAProbeButNotForever() throws IOException {
         try (var _ = cluster.state().locks().take(Role.OPERATION, "repair", "daemon")) {
-            assertThat(after(600)).doesNotContain(Type.NOT_MONITORED);
-            assertThat(after(300)).contains(Type.NOT_MONITORED);
+            assertThat(after(600)).doesNotContain(Reason.NOT_MONITORED);
+            assertThat(after(300)).contains(Reason.NOT_MONITORED);
         }
     }
 
@@ -115,7 +115,7 @@ class ClusterCollectorTest {
     void laterOperationDoesNotEndTheCondition() throws IOException {
         after(60);
         try (var _ = cluster.state().locks().take(Role.OPERATION, "scale", "me")) {
-            assertThat(after(2)).contains(Type.NOT_MONITORED);
+            assertThat(after(2)).contains(Reason.NOT_MONITORED);
         }
     }
 
@@ -124,14 +124,14 @@ class ClusterCollectorTest {
         enter(State.RESTORING);
         after(2);
         assertThat(after(3600))
-                .containsOnlyOnce(Type.QUORUM_LOST, Type.LIFECYCLE_INCOMPLETE)
-                .doesNotContain(Type.NOT_MONITORED);
+                .containsOnlyOnce(Reason.QUORUM_LOST, Reason.LIFECYCLE_INCOMPLETE)
+                .doesNotContain(Reason.NOT_MONITORED);
 
         enter(State.ACTIVE);
-        assertThat(after(2)).doesNotContain(Type.NOT_MONITORED, Type.LIFECYCLE_INCOMPLETE);
+        assertThat(after(2)).doesNotContain(Reason.NOT_MONITORED, Reason.LIFECYCLE_INCOMPLETE);
 
         enter(State.DESTROYING);
-        assertThat(after(2)).containsExactly(Type.LIFECYCLE_INCOMPLETE);
+        assertThat(after(2)).containsExactly(Reason.LIFECYCLE_INCOMPLETE);
     }
 
     @Test
@@ -144,9 +144,9 @@ class ClusterCollectorTest {
 
         enter(State.ACTIVE);
 
-        assertThat(after(2)).doesNotContain(Type.QUORUM_LOST, Type.LIFECYCLE_INCOMPLETE);
+        assertThat(after(2)).doesNotContain(Reason.QUORUM_LOST, Reason.LIFECYCLE_INCOMPLETE);
         probe(1);
-        assertThat(after(2)).contains(Type.QUORUM_LOST);
+        assertThat(after(2)).contains(Reason.QUORUM_LOST);
     }
 
     @Test
@@ -157,9 +157,9 @@ class ClusterCollectorTest {
 
         now = now.plus(Duration.ofHours(2));
 
-        assertThat(after(1)).doesNotContain(Type.NOT_MONITORED, Type.STORE_UNREACHABLE);
+        assertThat(after(1)).doesNotContain(Reason.NOT_MONITORED, Reason.STORE_UNREACHABLE);
         assertThat(metrics.health().ok()).isTrue();
         assertThat(metrics.stalled()).isFalse();
-        assertThat(after(45)).contains(Type.STORE_UNREACHABLE);
+        assertThat(after(45)).contains(Reason.STORE_UNREACHABLE);
     }
 }

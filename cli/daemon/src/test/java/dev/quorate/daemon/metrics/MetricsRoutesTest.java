@@ -3,6 +3,7 @@ package dev.quorate.daemon.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Tests the responses of `/metrics`, `/healthz` and `/readyz`.
 class MetricsRoutesTest {
@@ -256,9 +258,16 @@ class MetricsRoutesTest {
                         health("critical", 1));
     }
 
-    private static String condition(String severity, String type, int value) {
-        return "quorate_cluster_condition{cluster=\"dev\",severity=\"%s\",type=\"%s\"} %d.0\n"
-                .formatted(severity, type, value);
+    private static String condition(String severity, String reason, int value) {
+        String type =
+                Stream.of(Condition.Reason.values())
+                        .filter(each -> each.text().equals(reason))
+                        .findFirst()
+                        .orElseThrow()
+                        .type()
+                        .text();
+        return "quorate_cluster_condition{cluster=\"dev\",reason=\"%s\",severity=\"%s\",type=\"%s\"} %d.0\n"
+                .formatted(reason, severity, type, value);
     }
 
     private static String health(String verdict, int value) {

@@ -15,9 +15,8 @@ import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.inventory.BackupTimeline;
-import dev.quorate.app.status.ClusterSummary;
-import dev.quorate.app.status.Condition.Type;
-import dev.quorate.app.wiring.Services;
+import dev.quorate.app.status.model.ClusterSummary;
+import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.state.ClusterRecord;
@@ -51,12 +50,13 @@ class PagesTest {
                                 cluster(
                                         "b",
                                         3,
-                                        condition(Type.DRILL_FAILED, "the last drill failed", "")),
+                                        condition(
+                                                Reason.DRILL_FAILED, "the last drill failed", "")),
                                 cluster(
                                         "c",
                                         2,
-                                        condition(Type.MEMBER_UNHEALTHY, "c-3 is down", "")),
-                                cluster("d", 1, condition(Type.QUORUM_LOST, "quorum lost", "")))
+                                        condition(Reason.MEMBER_UNHEALTHY, "c-3 is down", "")),
+                                cluster("d", 1, condition(Reason.QUORUM_LOST, "quorum lost", "")))
                         .map(entry -> OverviewRow.of(entry, List.of(), NOW))
                         .sorted(OverviewRow.PROBLEMS_FIRST)
                         .toList();
@@ -102,7 +102,7 @@ class PagesTest {
                         "prod",
                         0,
                         condition(
-                                Type.UNREACHABLE,
+                                Reason.UNREACHABLE,
                                 "no member responds " + MARKUP,
                                 "quorate member logs prod-1 -c prod"));
 
@@ -345,21 +345,21 @@ class PagesTest {
     void clusterListShowsTheLifecycleStateUnlessActive(ClusterRecord.State state, String shown)
             throws Exception {
         new TestState(stateRoot).register("dev");
-        var app = new TestState(stateRoot).app();
-        var files = app.managerState().cluster("dev").orElseThrow();
+        var services = new TestState(stateRoot).services();
+        var files = services.clusters().managerState().cluster("dev").orElseThrow();
         files.write(files.record().in(state));
 
-        assertThat(new Services(app).liveStatus(new Metrics("1", app.clock())).summaries())
+        assertThat(services.liveStatus(new Metrics("1", services.clock())).summaries())
                 .extracting(ClusterSummary::health)
                 .containsExactly(shown);
     }
 
     private Pages pages() {
-        var app = new TestState(stateRoot).app();
+        var services = new TestState(stateRoot).services();
         return new Pages(
-                new Services(app).liveStatus(new Metrics("1", app.clock())),
-                new Services(app).activity(AgeIdentities.NONE),
-                new Services(app).operations());
+                services.liveStatus(new Metrics("1", services.clock())),
+                services.activity(AgeIdentities.NONE),
+                services.operations());
     }
 
     private static String render(String template, Map<String, Object> parameters) {

@@ -3,14 +3,14 @@ package dev.quorate.web.pages;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
-import dev.quorate.app.status.BackupStatus;
-import dev.quorate.app.status.ClusterStatus;
-import dev.quorate.app.status.Condition;
-import dev.quorate.app.status.Health;
-import dev.quorate.app.status.Incident;
 import dev.quorate.app.status.LiveStatus;
-import dev.quorate.app.status.MemberStatus;
-import dev.quorate.app.status.RemediationStatus;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Health;
+import dev.quorate.app.status.model.Incident;
+import dev.quorate.app.status.model.MemberStatus;
+import dev.quorate.app.status.model.RemediationStatus;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
@@ -38,8 +38,9 @@ final class SampleRecords {
 
     private SampleRecords() {}
 
-    static Condition condition(Condition.Type type, String message, String remedy) {
+    static Condition condition(Condition.Reason type, String message, String remedy) {
         return new Condition(
+                type.type(),
                 type,
                 type.severity(),
                 "",
@@ -90,6 +91,7 @@ final class SampleRecords {
                         newest,
                         Optional.of(summary),
                         Optional.empty(),
+                        false,
                         List.of(),
                         Optional.of(drill),
                         Optional.empty(),

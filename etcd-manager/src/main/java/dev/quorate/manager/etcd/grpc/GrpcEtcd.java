@@ -8,6 +8,7 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.proto.AlarmRequest;
 import dev.quorate.manager.etcd.proto.AlarmType;
 import dev.quorate.manager.etcd.proto.ClusterGrpc;
@@ -32,6 +33,7 @@ import io.grpc.StatusException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /// Implements [Etcd] over gRPC, with one connection per endpoint. Calls do not wait for a member to
@@ -250,5 +252,18 @@ public final class GrpcEtcd implements Etcd {
                 .setCountOnly(true)
                 .setSerializable(serializable)
                 .build();
+    }
+
+    @Override
+    public long countKeys(List<Endpoint> members, long revision, Duration deadline)
+            throws EtcdException, IOException, InterruptedException {
+        try (var client = KeyValueClient.of(members, credentials, deadline)) {
+            return client.countAt(revision);
+        }
+    }
+
+    @Override
+    public WatchClient newWatchClient() {
+        return new GrpcWatchClient(credentials);
     }
 }

@@ -46,6 +46,10 @@ public final class EtcdReleases {
         this(machine, machine.platform(), clock);
     }
 
+    public static EtcdReleases on(Machine machine) {
+        return new EtcdReleases(machine, Clock.systemUTC());
+    }
+
     private EtcdReleases(Machine machine, Platform platform, Clock clock) {
         var root = ReleaseCache.rootOf(machine);
         this.machine = machine;

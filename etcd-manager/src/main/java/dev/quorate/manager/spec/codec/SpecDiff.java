@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
@@ -84,7 +85,8 @@ public final class SpecDiff {
                     .noneMatch(same -> same.name().equals(host.name()))) {
                 var path = "hosts[%s]".formatted(host.name());
                 result.keySet().removeIf(name -> name.startsWith(path));
-                result.put(path, spec.external().isPresent() ? host.address() : host.clientUrl());
+                result.put(
+                        path, spec.can(Capability.PROVISION) ? host.clientUrl() : host.address());
             }
         }
         // The order decides where members are placed.

@@ -194,6 +194,11 @@ public final class ManagerState {
         return (store.shared() ? cluster.locks() : daemonLocks()).holder(Role.LEADER);
     }
 
+    /// Returns the cluster's last daemon if its process exists, and it has not released its lock.
+    public Optional<Holder> unresponsiveDaemon(StoredClusterState cluster) throws IOException {
+        return (store.shared() ? cluster.locks() : daemonLocks()).predecessor(Role.LEADER);
+    }
+
     /// Returns scratch space for backups of clusters that are not managed here.
     public Path scratch() throws IOException {
         return DurableFiles.directoryOfOwner(root.resolve("scratch"));

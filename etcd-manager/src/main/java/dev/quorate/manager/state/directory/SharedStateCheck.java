@@ -3,6 +3,7 @@ package dev.quorate.manager.state.directory;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateStore;
@@ -28,7 +29,7 @@ public record SharedStateCheck(Path root, StateStore store) {
             return;
         }
         for (var host : spec.accessibleHosts()) {
-            if (spec.external().isEmpty() && servesState(URI.create(host.clientUrl()))) {
+            if (spec.can(Capability.PROVISION) && servesState(URI.create(host.clientUrl()))) {
                 throw unsafe(
                         spec,
                         "host %s serves that state, so the cluster could not be repaired when it is down"

@@ -8,6 +8,7 @@ import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecWriter;
@@ -218,7 +219,7 @@ public final class StoredClusterState implements ClusterState {
         if (!store.shared()) {
             return;
         }
-        if (spec.external().isEmpty()) {
+        if (spec.can(Capability.ISSUE_CERTIFICATES)) {
             var _ = pki();
         }
         if (!spec.accessibleHosts().isEmpty()) {

@@ -2,6 +2,7 @@ package dev.quorate.restore.simulation.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Clock;
 import dev.quorate.backup.copy.RepositoryCopy;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
@@ -21,7 +22,7 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.control.Clock;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
@@ -105,7 +106,10 @@ final class HistoryWorld implements Clock, Closeable {
         }
         var spec = ((SpecResult.Valid) new SpecReader(state).readStored("spec", yaml)).spec();
         var registry =
-                new ClusterRegistry(ManagerState.open(state), () -> Instant.EPOCH, new Random(0));
+                new ClusterRegistry(
+                        ManagerState.open(state),
+                        ClusterConnector.system(() -> Instant.EPOCH),
+                        new Random(0));
         try (var cluster = registry.adopt(spec, Map.of(), Optional.empty(), Optional.empty())) {
             return cluster.pki().signer();
         }

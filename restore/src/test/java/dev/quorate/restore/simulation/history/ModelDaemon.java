@@ -86,7 +86,7 @@ final class ModelDaemon {
         }
 
         @Override
-        public boolean external() {
+        public boolean mayBeRolledBack() {
             return true;
         }
     }

@@ -1,5 +1,6 @@
 package dev.quorate.restore.simulation.history;
 
+import dev.quorate.Clock;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
@@ -7,8 +8,8 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
-import dev.quorate.manager.control.Clock;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.state.LockManager.Role;
@@ -39,11 +40,12 @@ final class Node {
     private static Cluster open(Path directory, ModelCluster etcd, HistoryWorld world)
             throws IOException {
         var state = ManagerState.open(directory);
-        return Cluster.open(
-                state,
-                state.cluster(HistoryWorld.CLUSTER).orElseThrow(),
-                new Cluster.ClusterPorts(
-                        etcd, new LocalHost(directory, world), FanOut.threads(1), Clock.of(world)));
+        return new ClusterConnector(
+                        _ -> etcd,
+                        _ -> new LocalHost(directory, world),
+                        FanOut.threads(1),
+                        Clock.of(world))
+                .open(state, state.cluster(HistoryWorld.CLUSTER).orElseThrow());
     }
 
     Cluster cluster() {

@@ -1,0 +1,181 @@
+package dev.quorate.app;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
+import dev.quorate.certs.Tls;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.plan.RestoreSuggestion;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.etcd.EtcdStateSettings;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/// Finds the manager's state and opens the clusters in it. Nothing is opened until it is used, so
+/// `--help` touches no file, and a backup store can be read while a shared state is unavailable.
+public final class Clusters {
+    private final Map<String, String> variables;
+    private final StatePort directories;
+    private final ClusterConnector connector;
+    private final RandomGenerator ids;
+    private final SharedStates shared = new SharedStates();
+    private volatile @Nullable ManagerState opened;
+
+    /// Opens the state in a directory.
+    public interface StatePort {
+        ManagerState open(Path root) throws IOException;
+    }
+
+    /// @param variables the environment variables that locate the state
+    public Clusters(
+            Map<String, String> variables,
+            StatePort directories,
+            ClusterConnector connector,
+            RandomGenerator ids) {
+        this.variables = variables;
+        this.directories = directories;
+        this.connector = connector;
+        this.ids = ids;
+    }
+
+    /// Returns `$QUORATE_HOME`. The default is `/var/lib/quorate` for root, and the XDG state
+    /// directory for other users.
+    public Path stateRoot() {
+        var configured = variables.getOrDefault("QUORATE_HOME", "");
+        if (!configured.isEmpty()) {
+            return Path.of(configured).toAbsolutePath().normalize();
+        }
+        if ("root".equals(System.getProperty("user.name"))) {
+            return Path.of("/var/lib/quorate");
+        }
+        var xdg = variables.getOrDefault("XDG_STATE_HOME", "");
+        var home = variables.getOrDefault("HOME", System.getProperty("user.home"));
+        return (xdg.startsWith("/") ? Path.of(xdg) : Path.of(home, ".local", "state"))
+                .resolve("quorate");
+    }
+
+    /// Returns the state that `$QUORATE_STATE` names, or else the state in [#stateRoot].
+    public ManagerState managerState() throws IOException {
+        var url = variables.getOrDefault(EtcdStateSettings.URL, "");
+        var directory = url.isEmpty() ? directories.open(stateRoot()) : managerState(url);
+        opened = directory.requireCurrent();
+        return directory;
+    }
+
+    /// Returns the state if [#managerState()] has opened it.
+    public Optional<ManagerState> openedState() {
+        return Optional.ofNullable(opened);
+    }
+
+    /// Returns the state at an `etcd://` URL. The connection stays open until [#close].
+    public ManagerState managerState(String url) throws IOException {
+        return shared.open(url, variables, stateRoot());
+    }
+
+    /// Sends deferred writes and disconnects from shared state, which frees this process's locks.
+    public void close() {
+        shared.close();
+    }
+
+    /// Returns [#stateRoot] for SSH connections, with the host keys that other machines have
+    /// trusted.
+    public Path sshRoot() {
+        if (!variables.getOrDefault(EtcdStateSettings.URL, "").isEmpty()) {
+            try {
+                var _ = managerState().stateStore().files(ManagerState.KNOWN_HOSTS);
+            } catch (IOException unreadable) {
+                throw new UncheckedIOException(unreadable);
+            }
+        }
+        return stateRoot();
+    }
+
+    public ClusterRegistry registry() throws IOException {
+        Tls.prepare();
+        return new ClusterRegistry(managerState(), connector, ids);
+    }
+
+    /// Refuses a spec that is unsafe in shared state, and warns about a doubtful one.
+    public <S extends ClusterSpec> S checkSharing(S spec, ProgressListener progress)
+            throws IOException {
+        var check = managerState().sharing();
+        check.requireSafe(spec);
+        check.warning(spec).ifPresent(progress::warning);
+        return spec;
+    }
+
+    /// Opens a cluster. The caller closes it.
+    ///
+    /// @param named the cluster name, or null to open the only cluster that is not destroyed
+    public Cluster open(@Nullable String named) throws IOException {
+        if (named != null) {
+            return registry().open(named);
+        }
+        var state = managerState();
+        var names = new ArrayList<String>();
+        for (var name : state.clusters()) {
+            if (state.cluster(name).orElseThrow().record().state() != State.DESTROYED) {
+                names.add(name);
+            }
+        }
+        if (names.size() == 1) {
+            return registry().open(names.getFirst());
+        }
+        throw (names.isEmpty() ? ErrorCode.NO_CLUSTER : ErrorCode.AMBIGUOUS_CLUSTER)
+                .error(
+                        names.isEmpty()
+                                ? "no clusters found in " + state.stateStore().location("")
+                                : "no cluster specified, and there are several: "
+                                        + String.join(", ", names),
+                        names.isEmpty()
+                                ? "quorate cluster adopt NAME --discover  # back up the etcd on"
+                                        + " this machine\n"
+                                        + "quorate cluster create NAME --local 3  # or create a"
+                                        + " cluster\n"
+                                        + ClusterRegistry.RECOVER_MANAGER
+                                : "add -c NAME to the command, for example -c " + names.getFirst());
+    }
+
+    /// Opens a cluster for a command that needs a capability.
+    ///
+    /// @throws OperatorException [Failure#REFUSED] if the cluster lacks it
+    public Cluster openFor(@Nullable String named, Capability needed) throws IOException {
+        Cluster cluster = open(named);
+        if (!cluster.can(needed)) {
+            try (cluster) {
+                cluster.require(needed);
+            }
+        }
+        return cluster;
+    }
+
+    /// Throws if the cluster was destroyed and therefore has no members, health or plan.
+    public static void requireNotDestroyed(Cluster cluster) throws IOException {
+        if (cluster.record().state() == State.DESTROYED && !cluster.can(Capability.PROVISION)) {
+            throw ErrorCode.CLUSTER_DESTROYED.error(
+                    "cluster %s was forgotten".formatted(cluster.name()),
+                    "Its backups were not changed.",
+                    "quorate backup list -c " + cluster.name());
+        }
+        if (cluster.record().state() == State.DESTROYED) {
+            throw ErrorCode.CLUSTER_DESTROYED.error(
+                    "cluster %s was destroyed".formatted(cluster.name()),
+                    "Its backups and quarantined data were not changed.",
+                    "%s  # plans a restore as a new cluster\nquorate member quarantine list -c %s  # lists its quarantined data"
+                            .formatted(RestoreSuggestion.latest(cluster.spec()), cluster.name()));
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package dev.quorate.app.backup;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.app.Clusters;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.ManagerState;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Optional;
+
+/// Opens the backup repository of a cluster by the cluster's name.
+public record Repositories(Clusters clusters, StoreOpener stores) {
+
+    /// Opens the repository of a cluster that must be in the state directory.
+    ///
+    /// @param store overrides the store in the spec
+    public BackupScope openForWriting(String name, Optional<StoreAddress> store)
+            throws IOException {
+        return BackupScope.at(stores, clusters.open(name), store);
+    }
+
+    /// Opens a repository for reading. The cluster may exist only in the store, and a given store
+    /// is also read while shared state is unavailable.
+    ///
+    /// @param name null for the only cluster in the state directory
+    /// @param store overrides the store in the spec
+    public BackupScope openForReading(@Nullable String name, Optional<StoreAddress> store)
+            throws IOException {
+        ManagerState managerState;
+        try {
+            managerState = clusters.managerState();
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.STATE_UNAVAILABLE || name == null || store.isEmpty()) {
+                throw failed;
+            }
+            return openStoreOnly(ManagerState.open(clusters.stateRoot()), label(name), store);
+        }
+        if (name == null || managerState.cluster(label(name)).isPresent()) {
+            return BackupScope.at(
+                    stores, clusters.registry().withBackups(clusters.open(name)), store);
+        }
+        return openStoreOnly(managerState, name, store);
+    }
+
+    private static String label(String name) {
+        try {
+            return DnsLabel.parse(name).text();
+        } catch (IllegalArgumentException invalid) {
+            throw ErrorCode.USAGE.error(
+                    "invalid cluster name in -c %s: %s".formatted(name, invalid.getMessage()),
+                    "Nothing was attempted.",
+                    "quorate cluster list",
+                    invalid);
+        }
+    }
+
+    private BackupScope openStoreOnly(
+            ManagerState managerState, String name, Optional<StoreAddress> given)
+            throws IOException {
+        if (given.isEmpty() && !Files.isDirectory(managerState.store())) {
+            throw unknown(managerState, name, given);
+        }
+        var address = given.orElse(new StoreAddress.Directory(managerState.store()));
+        var store = stores.open(address);
+        var repository = BackupRepository.open(store, name);
+        var signer = repository.namedSigner();
+        if (signer.isEmpty()) {
+            var catalog = repository.catalog();
+            if (catalog.backups().isEmpty()) {
+                store.close();
+                catalog.unread().requireNone("cannot list the backups of cluster " + name);
+                throw unknown(managerState, name, given);
+            }
+        }
+        return new BackupScope(
+                address,
+                store,
+                signer.map(key -> repository.indexed(key, Optional.empty())).orElse(repository),
+                Optional.empty(),
+                signer,
+                false,
+                managerState,
+                stores,
+                AgeIdentities.NONE,
+                HistoryChoice.NONE);
+    }
+
+    private static OperatorException unknown(
+            ManagerState managerState, String name, Optional<StoreAddress> given)
+            throws IOException {
+        return ErrorCode.NO_SUCH_CLUSTER.error(
+                "cluster \"%s\" not found in %s%s"
+                        .formatted(
+                                name,
+                                managerState.stateStore().location(""),
+                                given.map(address -> " or in " + address).orElse("")),
+                given.isPresent()
+                        ? managerState.clusters().isEmpty()
+                                ? "quorate backup list%s  # lists the clusters in the store"
+                                        .formatted(ShellText.arguments(given.get().arguments()))
+                                : "pass the name of a top-level folder of the store with -c"
+                        : "quorate cluster list\n"
+                                + "if the cluster exists only in a backup store, add --store"
+                                + " s3://BUCKET/PREFIX");
+    }
+}

@@ -1,0 +1,227 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.cluster.ChangeService;
+import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.app.recovery.InPlacePlanner.Options;
+import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
+import dev.quorate.restore.kubernetes.KubeClient;
+import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.restore.node.Nodes;
+import dev.quorate.restore.statefulset.StatefulSetApi;
+import dev.quorate.restore.statefulset.StatefulSetTarget;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// Chooses the [DataTarget] of a cluster, and inspects it. The rest of a replacement is the same
+/// for managed members, nodes and a StatefulSet.
+///
+/// @param variables the environment, which may name a kubeconfig
+public record DataTargets(
+        ChangeService changes,
+        SpecLoader specs,
+        Repositories repositories,
+        Map<String, String> variables) {
+    private static final Logger LOG = LoggerFactory.getLogger(DataTargets.class);
+
+    /// A target, and what was observed to choose it. See [InPlaceCluster].
+    ///
+    /// @param mayHaveForgotten whether the hosts may have lost every trace of a replacement
+    private record Chosen(
+            DataTarget target,
+            Optional<Nodes> nodes,
+            ClusterSpec spec,
+            boolean renewing,
+            boolean mayHaveForgotten) {}
+
+    /// Waits until no other command is changing the cluster, and updates its record from the hosts.
+    InPlaceCluster open(Cluster cluster, Options options, ProgressListener progress)
+            throws IOException, InterruptedException {
+        cluster.managerState().sharing().requireStoppable(cluster.spec());
+        ClusterRecord found = cluster.record();
+        changes.awaitReady(cluster, options.timeouts().lock(), progress);
+        if (options.specFile().isPresent()) {
+            cluster.require(Capability.PROVISION);
+        }
+        ClusterSpec stored = cluster.spec();
+        Chosen chosen =
+                switch (stored) {
+                    case ManagedSpec _ -> members(cluster, options, progress);
+                    case AdoptedSpec adopted ->
+                            adopted.access().statefulSet().isPresent()
+                                    ? statefulSet(cluster, adopted, options, progress)
+                                    : nodes(cluster, adopted, options, progress);
+                };
+        DataTarget target = chosen.target();
+        InPlaceCluster opened = null;
+        try {
+            Set<String> backedUp =
+                    chosen.mayHaveForgotten() ? backedUp(cluster, options) : Set.of();
+            var _ =
+                    DataReplacement.catchUp(
+                            cluster.state(), target.report(), target::report, backedUp);
+            if (cluster.record().state() != State.RESTORING) {
+                InPlaceCluster.refuseIf(IncompleteLifecycle.of(cluster));
+            }
+            opened =
+                    new InPlaceCluster(
+                            cluster,
+                            options,
+                            progress,
+                            target,
+                            chosen.nodes(),
+                            found,
+                            cluster.record(),
+                            stored,
+                            chosen.spec(),
+                            target.version(),
+                            chosen.renewing());
+            return opened;
+        } finally {
+            if (opened == null) {
+                target.close();
+            }
+        }
+    }
+
+    private Chosen members(Cluster cluster, Options options, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ClusterView view = InPlaceCluster.observe(cluster, false);
+        ManagedSpec spec = new Relocation(specs, cluster, view, progress).spec(options.specFile());
+        var target = new ManagedTarget(cluster.context(), spec, targetOptions(options, progress));
+        return new Chosen(target, Optional.empty(), spec, false, !QuorumStarter.hasQuorum(view));
+    }
+
+    private Chosen statefulSet(
+            Cluster cluster, AdoptedSpec spec, Options options, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var _ = InPlaceCluster.observe(cluster, false);
+        var api =
+                StatefulSetApi.connect(
+                        spec.access().statefulSet().orElseThrow(), variables, KubeClient.TIMEOUT);
+        var target =
+                new StatefulSetTarget(
+                        cluster,
+                        api,
+                        targetOptions(options, progress),
+                        cluster.clock(),
+                        progress,
+                        id -> openLineage(cluster, id));
+        return new Chosen(target, Optional.empty(), spec, false, false);
+    }
+
+    private Chosen nodes(
+            Cluster cluster, AdoptedSpec spec, Options options, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ControlPlaneRebuild.Catalog catalog =
+                () -> {
+                    try (var scope = options.openBackups(repositories, cluster.name())) {
+                        return scope.repository().controlPlaneFiles().list(scope.requireSigner());
+                    }
+                };
+        var rebuild =
+                new ControlPlaneRebuild(
+                        cluster,
+                        catalog,
+                        options.identities(),
+                        options.files(),
+                        cluster.clock().instant(),
+                        progress);
+        Nodes nodes;
+        try (var _ = progress.task("Reading etcd's configuration on the nodes")) {
+            nodes = Nodes.read(cluster, cluster.managerState().root(), Optional.of(rebuild));
+        }
+        boolean renewing = rebuild.refreshClient(nodes.usable());
+        ClusterView view = InPlaceCluster.observe(cluster, renewing);
+        var target =
+                new NodeTarget(nodes, targetOptions(options, progress), cluster.clock(), progress);
+        return new Chosen(
+                target, Optional.of(nodes), spec, renewing, !QuorumStarter.hasQuorum(view));
+    }
+
+    private static ManagedTarget.Options targetOptions(Options options, ProgressListener progress) {
+        return new ManagedTarget.Options(
+                options.command(),
+                options.caller().user(),
+                options.timeouts().operation(),
+                options.skipUnreachable(),
+                progress.steps());
+    }
+
+    /// Names the new lineage before its members start, so that a daemon with another state
+    /// directory continues in it. Such a daemon would otherwise report a rollback. The outage does
+    /// not wait for a slow store.
+    private void openLineage(Cluster cluster, long clusterId) throws InterruptedException {
+        Runnable open =
+                () -> {
+                    try (var scope =
+                            repositories.openForWriting(cluster.name(), Optional.empty())) {
+                        var record = cluster.record();
+                        var signer = cluster.pki().signer();
+                        var lineage = LineageId.of(clusterId, record.incarnation());
+                        scope.repository().requireOwner(record.uid(), signer.verifyingKey());
+                        scope.repository()
+                                .openLineage(
+                                        new LineageManifest(
+                                                lineage,
+                                                record.incarnation(),
+                                                lineage.clusterId(),
+                                                LineageOrigin.parse(record.origin()),
+                                                cluster.clock().instant()),
+                                        signer);
+                    } catch (OperatorException | IOException | InterruptedException failed) {
+                        // The backup after the restore reports the cause.
+                        LOG.debug("cannot open the lineage", failed);
+                    }
+                };
+        var _ = Thread.startVirtualThread(open).join(Cluster.PROBE_TIMEOUT);
+    }
+
+    /// Returns the replacements that have begun a lineage in the store. The hosts may have lost
+    /// every trace of them.
+    private Set<String> backedUp(Cluster cluster, Options options) throws IOException {
+        var created = cluster.record().createdAt();
+        try (var scope = repositories.openForReading(cluster.name(), options.store())) {
+            return scope
+                    .repository()
+                    .lineages(scope.trustedKey().orElseThrow())
+                    .manifests()
+                    .stream()
+                    .map(LineageManifest::token)
+                    .filter(token -> Incarnations.since(token, created))
+                    .collect(Collectors.toSet());
+        } catch (ClosedByInterruptException interrupted) {
+            throw interrupted;
+        } catch (OperatorException | IOException failed) {
+            // The table of sources reports the cause.
+            LOG.debug("cannot read the lineages", failed);
+            return Set.of();
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.restore.RestoreRequest;
+import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.snapshot.SnapshotFileService;
+import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.restore.RelatedClusters;
+import dev.quorate.restore.plan.RestoreTarget;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Resolves the source of a replacement to a snapshot and the changes after it.
+public record SourcePlanner(
+        Repositories repositories,
+        SnapshotFileService snapshotFiles,
+        Function<BackupScope, RestoreService> restores) {
+
+    /// @param seen the highest revision that the members are known to have reached
+    /// @param resources receives what must stay open until the plan has been applied
+    RestoreService.Plan plan(
+            InPlaceCluster cluster,
+            RestoreTarget target,
+            DataTarget.Layout layout,
+            long seen,
+            Deque<Closeable> resources)
+            throws IOException, InterruptedException {
+        var options = cluster.options();
+        var name = cluster.handle().name();
+        RestoreService service;
+        if (target instanceof RestoreTarget.File(var file)) {
+            var staged = snapshotFiles.stage(file, cluster.progress());
+            resources.push(staged::close);
+            service = restores.apply(staged.scope());
+        } else {
+            var scope = options.openBackups(repositories, name);
+            resources.push(scope::close);
+            service = restores.apply(scope);
+        }
+        long highest =
+                Math.max(
+                        seen,
+                        RelatedClusters.of(cluster.handle().managerState(), name)
+                                .highestRevision());
+        var destination =
+                new RestoreRequest.InPlace(name, layout.request().placements().size(), highest);
+        return service.plan(
+                new RestoreRequest(
+                        target, destination, Optional.of(cluster.version()), false, false),
+                options.timeouts().lock(),
+                cluster.progress());
+    }
+}

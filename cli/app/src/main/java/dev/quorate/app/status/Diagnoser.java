@@ -1,0 +1,83 @@
+package dev.quorate.app.status;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.ClusterHistory;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.LockManager.Role;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/// Reads the journal, and asks the planner whether it would repair the cluster.
+record Diagnoser(Cluster cluster, ClusterView view) {
+    /// @param indexes the highest applied index of each member, read before the observation
+    Diagnosis diagnose(Map<MemberId, Long> indexes) throws IOException {
+        Set<String> stopped = Set.of();
+        Optional<String> remedy = Optional.empty();
+        Optional<Long> clusterId = Optional.empty();
+        if (cluster.can(Capability.CHANGE_MEMBERS) && needsRepair()) {
+            ClusterHistory history = cluster.history(new Intent.Repair(), indexes);
+            stopped = history.remediation().stopped();
+            remedy = insteadOfRepair(history);
+            clusterId = cluster.context().recordedClusterId();
+        }
+        Optional<Refuse> incomplete = IncompleteLifecycle.of(cluster);
+        if (incomplete.isPresent()) {
+            // The holder of the lock may be finishing the creation or destruction right now.
+            boolean running = cluster.state().locks().holder(Role.OPERATION).isPresent();
+            remedy = running ? Optional.empty() : incomplete.map(Refuse::remedy);
+        }
+        return new Diagnosis(
+                stopped,
+                remedy,
+                clusterId,
+                FactReader.rolloutOpen(cluster.state(), cluster.spec(), view));
+    }
+
+    /// A diagnosis reads the whole journal, so it is skipped while all members are healthy.
+    private boolean needsRepair() throws IOException {
+        return view.voters().size() != cluster.spec().desiredMembers().orElse(1)
+                || !view.alarms().isEmpty()
+                || view.members().stream()
+                        .anyMatch(member -> member.state() != MemberView.State.HEALTHY);
+    }
+
+    private Optional<String> insteadOfRepair(ClusterHistory history) throws IOException {
+        var preview = PlanPreview.of(cluster.spec(), view, history, view.at());
+        if (preview.end() instanceof Refuse refuse && refuse.code() == ErrorCode.STRAY_LEARNER) {
+            // A repair has no use for the learner of an interrupted replacement.
+            var open =
+                    cluster.state()
+                            .journal()
+                            .open()
+                            .filter(each -> each.intent() instanceof Intent.Replace);
+            if (open.isPresent()) {
+                return Optional.of("quorate ops resume " + open.get().id());
+            }
+        }
+        Optional<Refuse> outdated = OutdatedSpec.of(cluster, view);
+        if (outdated.isPresent()) {
+            return outdated.map(Refuse::remedy);
+        }
+        // Recording a member ID is bookkeeping, not a repair.
+        boolean repairsNothing =
+                preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
+        if (repairsNothing
+                && preview.end() instanceof Refuse refuse
+                && refuse.code() != ErrorCode.PAUSED) {
+            return Optional.of(refuse.remedy());
+        }
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,266 @@
+package dev.quorate.app.status;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.backup.ControlPlaneBackup;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.ClusterFacts.DaemonState;
+import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.DataComparison;
+import dev.quorate.app.status.model.SecondaryReport;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.repository.Escrow;
+import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.SecondaryStatus;
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.restore.drill.LatestDrill;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// Reads [ClusterFacts] from the state. It contacts no member and no backup store, so a metrics
+/// scrape can use it.
+public record FactReader(
+        StoredClusterState state,
+        DaemonState daemonState,
+        Optional<ClusterFacts.DaemonProcess> daemon) {
+    /// Returns the reader for a process that may not be the daemon.
+    static FactReader of(Cluster cluster) throws IOException {
+        Optional<Holder> daemon = cluster.daemon();
+        var daemonState = DaemonState.RUNNING;
+        if (daemon.isEmpty()) {
+            daemon = cluster.managerState().unresponsiveDaemon(cluster.state());
+            daemonState = DaemonState.UNRESPONSIVE;
+        }
+        if (daemon.isEmpty()) {
+            daemonState =
+                    cluster.state().reconcileStatus().isPresent()
+                            ? DaemonState.STOPPED
+                            : DaemonState.NEVER_STARTED;
+        }
+        return new FactReader(
+                cluster.state(),
+                daemonState,
+                daemon.map(holder -> new ClusterFacts.DaemonProcess(holder.pid(), holder.since())));
+    }
+
+    /// Returns the facts for the daemon's own metrics and notifications.
+    ///
+    /// @param since when the daemon began to monitor the cluster
+    /// @param storeProbe what the last probe of the backup store has found, if anything
+    public static ClusterFacts inDaemon(
+            StoredClusterState state,
+            Instant since,
+            LiveStatus.Probe probe,
+            BackupStatus backups,
+            Optional<Condition> storeProbe)
+            throws IOException {
+        var diagnosis =
+                new Diagnosis(
+                        Set.of(),
+                        Optional.of("quorate cluster status -c " + state.name()),
+                        Optional.empty(),
+                        rolloutOpen(state, backups.spec(), probe.view()));
+        var self = new ClusterFacts.DaemonProcess(ProcessHandle.current().pid(), since);
+        return new FactReader(state, DaemonState.RUNNING, Optional.of(self))
+                .read(probe, backups, storeProbe, diagnosis);
+    }
+
+    ClusterFacts read(
+            LiveStatus.Probe probe,
+            BackupStatus backups,
+            Optional<Condition> storeProbe,
+            Diagnosis diagnosis)
+            throws IOException {
+        ClusterSpec spec = backups.spec();
+        return new ClusterFacts(
+                state.record(),
+                probe.view(),
+                backups,
+                new ClusterFacts.CertificateFacts(
+                        probe.certificates(), rotation(spec), outdatedStateCommand(spec)),
+                new ClusterFacts.StoreFacts(
+                        storeProbe, inventory(spec), LatestBackup.read(state), escrow(spec)),
+                history(),
+                manager(spec),
+                probe.checks(),
+                diagnosis);
+    }
+
+    /// Reads the journal only if a member runs another version than the spec has.
+    static boolean rolloutOpen(StoredClusterState state, ClusterSpec spec, ClusterView view)
+            throws IOException {
+        boolean differs =
+                view.hosts().stream()
+                        .map(HostView::version)
+                        .anyMatch(version ->
+                                version.isPresent() && !version.equals(spec.desiredVersion()));
+        return differs
+                && state.journal()
+                        .open()
+                        .filter(operation -> operation.intent() instanceof Intent.Rollout)
+                        .isPresent();
+    }
+
+    public static BackupStatus backups(Cluster cluster) throws IOException {
+        return backups(
+                cluster.state(), cluster.spec(), cluster.daemon().isPresent(), cluster.clock());
+    }
+
+    /// Reads the records while the daemon updates them, and this process may be paused for long. A
+    /// time before the reads would put a new record in the future, and a time after them would age
+    /// the records. The status is therefore as of the start, or of the newest record if that is
+    /// later.
+    public static BackupStatus backups(
+            StoredClusterState state, ClusterSpec spec, boolean daemonRunning, InstantSource clock)
+            throws IOException {
+        Instant start = clock.instant();
+        Optional<RepositorySummary> summary = RepositorySummary.read(state);
+        Optional<LatestBackup> latest = LatestBackup.read(state);
+        Optional<ArchiverHeartbeat> archiver = ArchiverHeartbeat.read(state);
+        Instant end = clock.instant();
+        boolean archiving =
+                archiver.filter(last -> last.running(start) && !last.stuck()).isPresent();
+        return new BackupStatus(
+                        spec,
+                        state.record().createdAt(),
+                        daemonRunning,
+                        BackupStatus.newest(latest, summary, end),
+                        summary,
+                        archiver,
+                        archiving,
+                        List.copyOf(new ScheduleRecords(state).schedules(spec)),
+                        LatestDrill.read(state),
+                        secondary(state, spec, start),
+                        end)
+                .asOf(start);
+    }
+
+    private static Optional<SecondaryReport> secondary(
+            StoredClusterState state, ClusterSpec spec, Instant now) throws IOException {
+        if (spec.backup().secondary().isEmpty()) {
+            return Optional.empty();
+        }
+        StoreAddress store = spec.backup().secondary().get();
+        var status = SecondaryStatus.read(state, store);
+        var lag = Duration.between(status.currentAsOf().orElse(state.record().createdAt()), now);
+        var problems =
+                new SecondaryReport.Problems(
+                        status.problem(),
+                        status.pruneProblem(),
+                        SecondaryStatus.Drills.read(state, store).problem());
+        return Optional.of(
+                new SecondaryReport(
+                        store.toString(),
+                        status.currentAsOf(),
+                        lag.isNegative() ? Duration.ZERO : lag,
+                        problems));
+    }
+
+    private Phase rotation(ClusterSpec spec) throws IOException {
+        if (!spec.can(Capability.ISSUE_CERTIFICATES)) {
+            return Phase.NONE;
+        }
+        try {
+            return state.openPki().rotation().phase();
+        } catch (UncheckedIOException | OperatorException unreadable) {
+            // The outage of a shared state has its own condition.
+            if (state.store().problem().isEmpty()) {
+                throw unreadable;
+            }
+            return Phase.NONE;
+        }
+    }
+
+    private Optional<String> outdatedStateCommand(ClusterSpec spec) {
+        if (spec.backup().escrow().isEmpty() || state.store().shared()) {
+            return Optional.empty();
+        }
+        Path directory = state.directory();
+        Path quarantine = directory.resolveSibling("").resolveSibling(spec.name() + ".outdated");
+        return Optional.of(
+                "mv"
+                        + ShellText.arguments(
+                                List.of("-T", directory.toString(), quarantine.toString())));
+    }
+
+    private Optional<StoreInventory> inventory(ClusterSpec spec) throws IOException {
+        return StoreInventory.read(state)
+                .filter(last ->
+                        spec.backup().store().stream()
+                                .allMatch(store -> store.identity().equals(last.store())));
+    }
+
+    private ClusterFacts.EscrowFacts escrow(ClusterSpec spec) {
+        try {
+            Optional<String> failure =
+                    spec.backup().escrow().isEmpty() ? Optional.empty() : Escrow.failure(state);
+            boolean nodesUnread = false;
+            if (failure.isEmpty() && ControlPlaneBackup.enabled(spec)) {
+                var check = ControlPlaneBackup.LastCheck.file(state).readIfValid();
+                failure = check.flatMap(last -> last.problems().stream().findFirst());
+                nodesUnread = check.isEmpty();
+            }
+            // The comparison reads every key, and a daemon uploads a change within seconds.
+            boolean changed =
+                    failure.isEmpty()
+                            && daemonState != DaemonState.RUNNING
+                            && Escrow.outdated(state, spec);
+            return new ClusterFacts.EscrowFacts(failure, changed, nodesUnread);
+        } catch (IOException | UncheckedIOException | OperatorException unreadable) {
+            // A key is being replaced or belongs to another user, or a shared state is down.
+            return ClusterFacts.EscrowFacts.NONE;
+        }
+    }
+
+    private ClusterFacts.HistoryFacts history() throws IOException {
+        Optional<HistoryFindings> findings = HistoryFindings.read(state);
+        return new ClusterFacts.HistoryFacts(
+                CurrentLineage.read(state),
+                ArchiveWatermark.read(state),
+                findings.map(HistoryFindings::branches).orElse(List.of()),
+                findings.isPresent() ? findings.get().openMismatches(state) : List.of(),
+                DataComparison.file(state).readIfValid());
+    }
+
+    private ClusterFacts.ManagerFacts manager(ClusterSpec spec) throws IOException {
+        Optional<String> stateProblem = state.store().problem();
+        Optional<Holder> operation =
+                stateProblem.isPresent() ? Optional.empty() : state.locks().holder(Role.OPERATION);
+        return new ClusterFacts.ManagerFacts(
+                daemonState,
+                daemon,
+                ServiceStatus.START_DAEMON,
+                state.reconcileStatus(),
+                operation,
+                state.suspensions(),
+                EndpointsHook.failure(spec, state),
+                stateProblem);
+    }
+}

@@ -1,0 +1,278 @@
+package dev.quorate.app.status.model;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+
+import dev.quorate.Text;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.schedule.Schedule;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.RepositorySummary.MissingRange;
+import dev.quorate.backup.status.RepositorySummary.Newest;
+import dev.quorate.backup.status.RepositorySummary.Window;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.restore.drill.LatestDrill;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The backup and recovery status of a cluster, including its RPO. It is computed from the state
+/// directory, without contacting the backup store.
+///
+/// @param createdAt when the cluster was created; there is nothing older to lose
+/// @param newest the newest snapshot that a restore would select by default
+/// @param summary the result of the last repository scan
+/// @param archiving whether the archiver is running and can watch the cluster
+public record BackupStatus(
+        ClusterSpec spec,
+        Instant createdAt,
+        boolean daemonRunning,
+        Optional<Newest> newest,
+        Optional<RepositorySummary> summary,
+        Optional<ArchiverHeartbeat> archiver,
+        boolean archiving,
+        List<Schedule> schedules,
+        Optional<LatestDrill> drill,
+        Optional<SecondaryReport> secondary,
+        Instant now) {
+    /// The JSON form of the status.
+    record Report(
+            Optional<String> lastSnapshot,
+            Optional<String> lastSnapshotId,
+            Optional<Instant> lastSnapshotAt,
+            Optional<String> level,
+            Optional<Instant> nextSnapshot,
+            Optional<DrillReport> lastDrill,
+            Optional<Instant> nextDrill,
+            boolean archiving,
+            Optional<Long> archivedRevision,
+            Duration rpoSeconds,
+            Optional<Long> rpoObjectiveSeconds,
+            boolean objectiveMissed,
+            Optional<Instant> windowStart,
+            Optional<Instant> windowEnd,
+            List<MissingRange> gaps,
+            Optional<SecondaryReport> secondary) {}
+
+    record DrillReport(
+            Instant at,
+            long ageSeconds,
+            boolean passed,
+            Optional<String> problem,
+            Duration seconds,
+            long revision) {}
+
+    /// Prefers the repository scan to the local record of the last backup if the scan is newer.
+    public static Optional<Newest> newest(
+            Optional<LatestBackup> latest, Optional<RepositorySummary> summary, Instant now) {
+        var unscanned =
+                latest.flatMap(LatestBackup::selectable)
+                        .filter(backup -> summary.filter(scan -> scan.covers(backup)).isEmpty())
+                        .map(backup ->
+                                new Newest(
+                                        backup.id(),
+                                        backup.revision(),
+                                        backup.takenAt(),
+                                        backup.level(),
+                                        backup.storedAt()));
+        return Stream.of(summary.flatMap(RepositorySummary::newest), unscanned)
+                .flatMap(Optional::stream)
+                .max(RepositorySummary.newestAt(now, Newest::takenAt));
+    }
+
+    /// Returns the status as of `start`, or of the newest record if that is later.
+    public BackupStatus asOf(Instant start) {
+        Instant time = storedUntil().filter(start::isBefore).orElse(start);
+        return new BackupStatus(
+                spec,
+                createdAt,
+                daemonRunning,
+                newest,
+                summary,
+                archiver,
+                archiving,
+                schedules,
+                drill,
+                secondary,
+                time);
+    }
+
+    /// Returns the time up to which the archive has every write, if a restore can use it.
+    public Optional<Instant> archivedUntil() {
+        return usableArchive()
+                .flatMap(ArchiverHeartbeat::currentAsOf)
+                .filter(time -> !time.isAfter(now));
+    }
+
+    /// Returns the current RPO: how far back writes would be lost if the cluster were lost now.
+    public Duration rpo() {
+        var rpo = Duration.between(protectedUntil(), now);
+        return rpo.isNegative() ? Duration.ZERO : rpo;
+    }
+
+    /// Returns the time from which writes would be lost.
+    public Instant protectedUntil() {
+        // An external cluster has writes from before it was registered.
+        return storedUntil()
+                .filter(until -> !spec.can(Capability.PROVISION) || createdAt.isBefore(until))
+                .orElse(createdAt);
+    }
+
+    /// Returns the time up to which all writes are in the backup store.
+    private Optional<Instant> storedUntil() {
+        return Stream.of(
+                        newest.map(Newest::takenAt),
+                        window().map(Window::end),
+                        usableArchive().flatMap(ArchiverHeartbeat::currentAsOf))
+                .flatMap(Optional::stream)
+                .filter(time -> !time.isAfter(now))
+                .max(Comparator.naturalOrder());
+    }
+
+    /// Ignores the archive if a default restore could not use it.
+    private Optional<ArchiverHeartbeat> usableArchive() {
+        return archiver.filter(
+                _ -> !lacksBaseSnapshot() && (newest.isPresent() || summary.isEmpty()));
+    }
+
+    /// Returns whether the last scan found no usable snapshot for the newest archived changes, and
+    /// no snapshot was stored since. A snapshot that was taken before the scan may be stored after
+    /// it.
+    private boolean lacksBaseSnapshot() {
+        return summary.filter(scan -> scan.newest().map(Newest::id).equals(newest.map(Newest::id)))
+                .map(RepositorySummary::baseMissing)
+                .orElse(false);
+    }
+
+    /// Describes the newest point that can be restored.
+    public String restorable() {
+        return Stream.of(
+                        newest.map(Newest::revision),
+                        window().map(Window::lastRevision),
+                        usableArchive().map(ArchiverHeartbeat::archivedRevision))
+                .flatMap(Optional::stream)
+                .filter(revision -> revision > 0)
+                .max(Comparator.naturalOrder())
+                .map(revision ->
+                        "the latest restorable point is revision %d%s"
+                                .formatted(
+                                        revision,
+                                        storedUntil()
+                                                .map(until -> " (" + Text.time(until) + ")")
+                                                .orElse("")))
+                .orElse("no backup is recorded in the state directory");
+    }
+
+    public boolean objectiveMissed() {
+        return rpoMissed() || rtoMissed();
+    }
+
+    public boolean rpoMissed() {
+        return spec.objectives()
+                .rpo()
+                .filter(objective -> rpo().compareTo(objective) > 0)
+                .isPresent();
+    }
+
+    /// Compares the last drill with the objective. The duration of a failed drill is meaningless.
+    public boolean rtoMissed() {
+        return drill.filter(last -> last.problem().isEmpty())
+                .flatMap(last ->
+                        spec.objectives()
+                                .rto()
+                                .filter(objective -> duration(last).compareTo(objective) > 0))
+                .isPresent();
+    }
+
+    public static Duration duration(LatestDrill drill) {
+        return Duration.ofMillis(drill.tookMillis());
+    }
+
+    public Optional<Instant> nextRun(JobType type) {
+        return schedules.stream()
+                .filter(schedule -> schedule.kind() == type)
+                .findFirst()
+                .flatMap(schedule -> schedule.nextAfter(now));
+    }
+
+    public Optional<Long> archivedRevision() {
+        return archiver.map(ArchiverHeartbeat::archivedRevision)
+                .filter(revision -> revision > 0)
+                .or(() -> window().map(Window::lastRevision));
+    }
+
+    /// Returns the recovery window as of the last repository scan.
+    public Optional<Window> window() {
+        return summary.flatMap(RepositorySummary::window);
+    }
+
+    /// Returns the end of the recovery window, including changes archived since the last scan.
+    public Optional<Instant> windowEnd() {
+        return window().map(this::endOf);
+    }
+
+    private Instant endOf(Window window) {
+        var archived = usableArchive().flatMap(ArchiverHeartbeat::currentAsOf);
+        // A time from a clock that was ahead would hide that the archive has stopped.
+        return Stream.concat(Stream.of(window.end()), archived.stream())
+                .filter(time -> !time.isAfter(now))
+                .max(Comparator.naturalOrder())
+                .orElse(window.end());
+    }
+
+    /// Returns why archiving fails, if it is enabled and should be running.
+    public Optional<String> archiveProblem() {
+        if (spec.backup().archive().isEmpty() || !(daemonRunning || archiving())) {
+            return Optional.empty();
+        }
+        return archiver.map(ArchiverHeartbeat::problem)
+                .filter(problem -> !problem.isEmpty())
+                .or(() ->
+                        lacksBaseSnapshot()
+                                ? Optional.of(
+                                        "every snapshot that the archive builds on is missing,"
+                                                + " suspect or corrupt")
+                                : Optional.empty());
+    }
+
+    /// Formats the time that has passed since `time`, such as `41m ago`.
+    public String ago(Instant time) {
+        return Text.ago(Duration.between(time, now));
+    }
+
+    @JsonValue
+    Report report() {
+        return new Report(
+                newest.map(last ->
+                        "%s, revision %d (%s)"
+                                .formatted(ago(last.takenAt()), last.revision(), last.id())),
+                newest.map(Newest::id),
+                newest.map(Newest::takenAt),
+                newest.map(Newest::level),
+                nextRun(JobType.SNAPSHOT),
+                drill.map(last ->
+                        new DrillReport(
+                                last.at(),
+                                Duration.between(last.at(), now).toSeconds(),
+                                last.problem().isEmpty(),
+                                last.problem(),
+                                duration(last),
+                                last.revision())),
+                nextRun(JobType.DRILL),
+                archiving(),
+                archivedRevision(),
+                rpo(),
+                spec.objectives().rpo().map(Duration::toSeconds),
+                objectiveMissed(),
+                window().map(Window::start),
+                windowEnd(),
+                window().map(Window::gaps).orElse(List.of()),
+                secondary);
+    }
+}

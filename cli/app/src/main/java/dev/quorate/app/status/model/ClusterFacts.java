@@ -1,0 +1,148 @@
+package dev.quorate.app.status.model;
+
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.HistoryFindings.BranchSummary;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.ReconcileStatus;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// Everything that the status of a cluster is computed from. The rules read nothing else.
+///
+/// @param backups also has the spec and the time of the status
+public record ClusterFacts(
+        ClusterRecord record,
+        ClusterView view,
+        BackupStatus backups,
+        CertificateFacts certificates,
+        StoreFacts store,
+        HistoryFacts history,
+        ManagerFacts manager,
+        Checks checks,
+        Diagnosis diagnosis) {
+
+    /// @param outdatedStateCommand moves the state out of the way; present if an escrow could
+    ///   replace it
+    public record CertificateFacts(
+            List<Usable> all, Phase rotation, Optional<String> outdatedStateCommand) {
+        public CertificateFacts {
+            all = List.copyOf(all);
+        }
+    }
+
+    /// What the state knows about the configured backup store.
+    ///
+    /// @param probe the failure or the clock skew that the daemon's last probe has found
+    public record StoreFacts(
+            Optional<Condition> probe,
+            Optional<StoreInventory> inventory,
+            Optional<LatestBackup> lastBackup,
+            EscrowFacts escrow) {}
+
+    /// @param changed whether the state has changed since the last upload
+    /// @param nodesUnread whether the control plane files were never compared with the saved ones
+    public record EscrowFacts(Optional<String> failure, boolean changed, boolean nodesUnread) {
+        public static final EscrowFacts NONE = new EscrowFacts(Optional.empty(), false, false);
+    }
+
+    /// @param mismatches those that no operator has accepted
+    /// @param comparison the last HashKV comparison of the members
+    public record HistoryFacts(
+            Optional<CurrentLineage> lineage,
+            Optional<ArchiveWatermark> archived,
+            List<BranchSummary> branches,
+            List<HistoryFindings.Mismatch> mismatches,
+            Optional<DataComparison> comparison) {
+        public HistoryFacts {
+            branches = List.copyOf(branches);
+            mismatches = List.copyOf(mismatches);
+        }
+    }
+
+    /// Whether a daemon monitors the cluster.
+    public enum DaemonState {
+        NEVER_STARTED,
+        RUNNING,
+        /// Its process exists, but has missed its heartbeats.
+        UNRESPONSIVE,
+        STOPPED
+    }
+
+    /// @param since when it began to monitor the cluster
+    public record DaemonProcess(long pid, Instant since) {}
+
+    /// @param daemon the process of a running or unresponsive daemon
+    /// @param startCommand starts a daemon on this machine
+    /// @param decision the daemon's last decision, which remains after it has exited
+    /// @param operation the holder of the operation lock
+    /// @param stateProblem why a shared state is unavailable
+    public record ManagerFacts(
+            DaemonState daemonState,
+            Optional<DaemonProcess> daemon,
+            String startCommand,
+            Optional<ReconcileStatus> decision,
+            Optional<Holder> operation,
+            Suspensions suspensions,
+            Optional<EndpointsHook.Failed> hookFailure,
+            Optional<String> stateProblem) {}
+
+    /// The results of the checks that follow the probes of `cluster status`.
+    ///
+    /// @param starved whether probes timed out while this process had too little processor time
+    /// @param snapshotsDenied etcd's error if it would deny a snapshot
+    public record Checks(boolean starved, Optional<String> snapshotsDenied) {
+        public static final Checks NONE = new Checks(false, Optional.empty());
+    }
+
+    /// The facts from the journal, which is too expensive to read for a scrape. They affect
+    /// messages and remedies, but never which conditions apply.
+    ///
+    /// @param stopped the members that an operator stopped
+    /// @param remedy the operator's next step if `cluster apply` may not repair the cluster
+    /// @param clusterId the recorded ID, if no member reports one
+    /// @param rolloutOpen whether an upgrade or a downgrade is unfinished
+    public record Diagnosis(
+            Set<String> stopped,
+            Optional<String> remedy,
+            Optional<Long> clusterId,
+            boolean rolloutOpen) {
+        public Diagnosis {
+            stopped = Set.copyOf(stopped);
+        }
+    }
+
+    public ClusterSpec spec() {
+        return backups.spec();
+    }
+
+    public String name() {
+        return spec().name();
+    }
+
+    public Instant now() {
+        return backups.now();
+    }
+
+    public boolean can(Capability wanted) {
+        return spec().can(wanted);
+    }
+
+    public List<MemberStatus> members() {
+        return MemberStatus.of(view, diagnosis.stopped());
+    }
+}

@@ -1,0 +1,124 @@
+package dev.quorate.app.status.model;
+
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// The result of `cluster status`.
+///
+/// @param mode `managed` or `external`
+/// @param clusterId empty if no member returned the member list
+/// @param lineage the lineage that a backup taken now would belong to
+/// @param conditions most severe first
+/// @param incidents the conditions, grouped by their cause
+/// @param leader the leader's member ID
+/// @param revision empty if no member responded
+/// @param confirmed whether the member list was confirmed by a linearizable read
+/// @param operation the operation that holds the cluster lock
+/// @param next the commands that the operator should run next, one per line
+public record ClusterStatus(
+        String name,
+        String mode,
+        boolean reachable,
+        String clusterId,
+        Optional<String> lineage,
+        Health health,
+        List<Condition> conditions,
+        List<Incident> incidents,
+        QuorumStatus quorum,
+        Optional<String> leader,
+        Optional<Long> revision,
+        boolean confirmed,
+        List<MemberStatus> members,
+        BackupTarget backup,
+        BackupStatus protection,
+        Certificates certs,
+        Optional<RunningOperation> operation,
+        RemediationStatus automation,
+        Optional<String> next) {
+    /// The quorum arithmetic. `failureTolerance` is negative if quorum is lost. With a
+    /// `MemberUnreachable` condition, it and `healthy` are lower bounds.
+    public record QuorumStatus(int voters, int healthy, int required, int failureTolerance) {}
+
+    /// The address of the backup store, and whether new backups are encrypted.
+    ///
+    /// @param protection as of the last scan, such as `versioned, locked for 30 days`
+    public record BackupTarget(String store, boolean encrypted, String protection) {}
+
+    /// The earliest expiry among the cluster's certificates in the state directory.
+    public record Certificates(Optional<String> earliestExpiry) {}
+
+    /// An operation in progress, and the user and process that run it.
+    public record RunningOperation(String command, String user, Instant since, long pid) {}
+
+    /// Returns the etcd version in the spec or, for an external cluster, those that its members
+    /// report.
+    public String etcdVersion() {
+        Optional<EtcdVersion> desired = spec().desiredVersion();
+        if (desired.isPresent()) {
+            return desired.get().toString();
+        }
+        return members.stream()
+                .flatMap(member -> member.version().stream())
+                .distinct()
+                .sorted()
+                .reduce((one, other) -> one + "/" + other)
+                .orElse("unknown");
+    }
+
+    /// Returns whether an incident already says what the daemon has decided.
+    public boolean explains(DaemonDecision decision) {
+        if (has(Condition.Reason.MANAGER_STARVED)) {
+            return true;
+        }
+        return decision.code()
+                .filter(code ->
+                        code.equals("PAUSED")
+                                ? has(Condition.Reason.REPAIR_PAUSED)
+                                : (code.startsWith("QUORUM_") || code.equals("STALE_VIEW"))
+                                        && incidents.stream()
+                                                .anyMatch(each -> each.impact().isPresent()))
+                .isPresent();
+    }
+
+    /// Returns the commands that no incident lists, one per line.
+    public String unlisted(String commands) {
+        var listed =
+                incidents.stream()
+                        .flatMap(each -> each.next().stream())
+                        .flatMap(String::lines)
+                        .toList();
+        return String.join("\n", commands.lines().filter(line -> !listed.contains(line)).toList());
+    }
+
+    public boolean has(Condition.Reason type) {
+        return conditions.stream().anyMatch(condition -> condition.reason() == type);
+    }
+
+    /// Returns the healthy voters, such as `2/3`, or `at least 2/3` if some only did not answer
+    /// this machine.
+    public String healthyVoters() {
+        var lowerBound =
+                quorum.healthy() > 0
+                        && quorum.healthy() < quorum.voters()
+                        && (has(Condition.Reason.MEMBER_UNREACHABLE)
+                                || (quorum.failureTolerance() < 0
+                                        && !has(Condition.Reason.QUORUM_LOST)));
+        return (lowerBound ? "at least " : "") + quorum.healthy() + "/" + quorum.voters();
+    }
+
+    /// Returns the size of the largest database, because etcd enforces the quota per member.
+    public Optional<Long> databaseSize() {
+        return members.stream()
+                .flatMap(member -> member.dbSize().stream())
+                .max(Comparator.naturalOrder());
+    }
+
+    public ClusterSpec spec() {
+        return protection.spec();
+    }
+}

@@ -1,0 +1,48 @@
+package dev.quorate.app.status.model;
+
+import dev.quorate.manager.state.ReconcileStatus;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// A decision of the daemon about one cluster.
+///
+/// @param kind `healthy`, `acting`, `waiting` or `refused`
+/// @param code the error code of a refusal
+/// @param until when a wait ends
+/// @param others further refusals and waits that are in effect at the same time
+public record DaemonDecision(
+        String kind,
+        Optional<String> code,
+        String reason,
+        Optional<String> remedy,
+        Instant since,
+        Optional<Instant> until,
+        List<DaemonDecision> others) {
+    public static DaemonDecision of(ReconcileStatus status) {
+        return new DaemonDecision(
+                status.kind(),
+                Optional.of(status.code()).filter(text -> !text.isEmpty()),
+                status.text(),
+                Optional.of(status.remedy()).filter(text -> !text.isEmpty()),
+                status.since(),
+                status.until(),
+                status.all().skip(1).map(DaemonDecision::of).toList());
+    }
+
+    /// Returns this decision followed by the others.
+    public Stream<DaemonDecision> all() {
+        return Stream.concat(Stream.of(this), others.stream());
+    }
+
+    public boolean healthy() {
+        return kind.equals("healthy");
+    }
+
+    /// Returns the kind and the code, such as `refused QUORUM_LOST`.
+    public String label() {
+        return kind + code.map(text -> " " + text).orElse("");
+    }
+}

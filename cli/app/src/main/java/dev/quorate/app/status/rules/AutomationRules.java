@@ -1,0 +1,147 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Text;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.ClusterFacts.DaemonState;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.backup.schedule.Schedule;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Reports that Quorate itself does not do its work.
+public final class AutomationRules {
+    static final List<Rule> ALL =
+            List.of(
+                    Rule.single(AutomationRules::starved),
+                    Rule.single(AutomationRules::noDaemon),
+                    Rule.single(AutomationRules::state),
+                    AutomationRules::failingJobs,
+                    Rule.single(AutomationRules::paused),
+                    AutomationRules::maintenance);
+
+    private AutomationRules() {}
+
+    static Optional<Condition> starved(ClusterFacts facts) {
+        if (Availability.of(facts) != Availability.UNOBSERVED) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.MANAGER_STARVED,
+                                "Quorate gets too little processor time on this machine to check"
+                                        + " the cluster; its probes timed out")
+                        .withRemedy(
+                                "top -b -n 1  # shows what uses the processors; also check"
+                                        + " Quorate's CPU limit\n"
+                                        + "quorate cluster status -c "
+                                        + facts.name()));
+    }
+
+    /// Once a daemon has stopped, nothing stores new writes, or notices a rollback or a deleted
+    /// backup.
+    static Optional<Condition> noDaemon(ClusterFacts facts) {
+        String missing =
+                facts.can(Capability.CHANGE_MEMBERS)
+                        ? "no automatic repair, scheduled backups or archiving"
+                        : "no scheduled backups or archiving";
+        ClusterSpec.BackupSettings backup = facts.spec().backup();
+        boolean protects = backup.archive().isPresent() || backup.snapshots().isPresent();
+        DaemonState state = facts.manager().daemonState();
+        if (state == DaemonState.RUNNING) {
+            return Optional.empty();
+        }
+        if (state == DaemonState.UNRESPONSIVE) {
+            long pid = facts.manager().daemon().orElseThrow().pid();
+            return Optional.of(
+                    Condition.of(
+                                    Reason.DAEMON_NOT_RUNNING,
+                                    "the daemon (pid %d) is not responding: %s"
+                                            .formatted(pid, missing))
+                            .withRemedy(
+                                    "ps -o stat,pcpu,wchan -p %d  # shows whether it is stopped, blocked or short of processor time"
+                                            .formatted(pid)));
+        }
+        Reason reason =
+                state == DaemonState.STOPPED && protects
+                        ? Reason.DAEMON_STOPPED
+                        : Reason.DAEMON_NOT_RUNNING;
+        return Optional.of(
+                Condition.of(reason, "the daemon is not running: " + missing)
+                        .withRemedy(facts.manager().startCommand()));
+    }
+
+    static Optional<Condition> state(ClusterFacts facts) {
+        return facts.manager().stateProblem().map(AutomationRules::stateUnavailable);
+    }
+
+    /// Returns the condition for an outage of a shared state.
+    public static Condition stateUnavailable(String problem) {
+        return Condition.of(
+                        Reason.STATE_UNAVAILABLE,
+                        "the state is unavailable, so repairs and scheduled jobs are suspended: "
+                                + problem)
+                .withRemedy("quorate daemon status  # checks the state again");
+    }
+
+    /// Returns the condition of a cluster that the daemon no longer probes.
+    public static Condition notMonitored(String cluster, String cause) {
+        return Condition.of(Reason.NOT_MONITORED, "the cluster is not monitored: " + cause)
+                .withRemedy("quorate cluster status -c " + cluster);
+    }
+
+    static List<Condition> failingJobs(ClusterFacts facts) {
+        var conditions = new ArrayList<Condition>();
+        for (Schedule schedule : facts.backups().schedules()) {
+            String job = schedule.kind().text();
+            schedule.status()
+                    .problem()
+                    .map(problem ->
+                            Condition.of(
+                                            Reason.JOB_FAILING,
+                                            job,
+                                            "scheduled %s: %s".formatted(job, problem.text()))
+                                    .withSince(problem.at())
+                                    .withRemedy(problem.remedy()))
+                    .ifPresent(conditions::add);
+        }
+        return conditions;
+    }
+
+    static Optional<Condition> paused(ClusterFacts facts) {
+        return facts.manager()
+                .suspensions()
+                .pause()
+                .map(pause ->
+                        Condition.of(
+                                        Reason.REPAIR_PAUSED,
+                                        "automatic repair was paused by %s at %s: %s"
+                                                .formatted(
+                                                        pause.user(),
+                                                        Text.time(pause.since()),
+                                                        pause.reason()))
+                                .withSince(pause.since())
+                                .withRemedy("quorate cluster resume " + facts.name()));
+    }
+
+    static List<Condition> maintenance(ClusterFacts facts) {
+        var conditions = new ArrayList<Condition>();
+        for (var window : new TreeMap<>(facts.manager().suspensions().maintenance()).values()) {
+            if (window.activeAt(facts.now())) {
+                String message =
+                        "%s is in maintenance until %s (set by %s)"
+                                .formatted(
+                                        window.member(), Text.time(window.until()), window.user());
+                conditions.add(
+                        Condition.of(Reason.MEMBER_IN_MAINTENANCE, window.member(), message)
+                                .withSince(window.since()));
+            }
+        }
+        return conditions;
+    }
+}

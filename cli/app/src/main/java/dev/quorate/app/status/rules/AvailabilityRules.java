@@ -1,0 +1,71 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.manager.etcd.Alarm;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Reports that clients cannot use the cluster, or that Quorate cannot tell.
+final class AvailabilityRules {
+    static final List<Rule> ALL =
+            List.of(Rule.single(AvailabilityRules::outage), AvailabilityRules::alarms);
+
+    private AvailabilityRules() {}
+
+    static Optional<Condition> outage(ClusterFacts facts) {
+        ClusterView view = facts.view();
+        String noList = "no member returned the member list";
+        Optional<Condition> outage =
+                switch (Availability.of(facts)) {
+                    case AVAILABLE, UNOBSERVED -> Optional.empty();
+                    case ACCESS_REFUSED ->
+                            MemberRemedies.firstRefusal(view)
+                                    .map(refusal ->
+                                            Condition.of(
+                                                    Reason.ACCESS_REFUSED,
+                                                    "etcd answers, but Quorate cannot use it: "
+                                                            + refusal.reason()));
+                    case NO_RESPONSE ->
+                            Optional.of(Condition.of(Reason.UNREACHABLE, silence(view)));
+                    case NO_MEMBER_LIST -> Optional.of(Condition.of(Reason.UNREACHABLE, noList));
+                    case QUORUM_LOST ->
+                            Optional.of(
+                                    Condition.of(
+                                            Reason.QUORUM_LOST,
+                                            view.membership().isEmpty()
+                                                    ? noList
+                                                    : "quorum is lost"));
+                };
+        return outage.map(found -> found.withRemedy(MemberRemedies.forCluster(facts)));
+    }
+
+    private static String silence(ClusterView view) {
+        if (view.hosts().stream().anyMatch(HostView::superseded)) {
+            return "no restored member is responding";
+        }
+        return "no member is responding" + view.endpointProblem();
+    }
+
+    static List<Condition> alarms(ClusterFacts facts) {
+        var conditions = new ArrayList<Condition>();
+        for (String alarm : facts.view().alarms().keySet()) {
+            String remedy =
+                    alarm.equals(Alarm.NOSPACE)
+                            ? "quorate cluster defrag -c " + facts.name()
+                            : MemberRemedies.repair(facts);
+            conditions.add(
+                    Condition.of(
+                                    Reason.ALARM,
+                                    alarm,
+                                    "etcd rejects writes: it raised a %s alarm".formatted(alarm))
+                            .withRemedy(remedy));
+        }
+        return conditions;
+    }
+}

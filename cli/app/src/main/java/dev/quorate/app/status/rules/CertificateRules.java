@@ -1,0 +1,127 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Text;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Reports certificates that break connections now or soon.
+final class CertificateRules {
+    static final List<Rule> ALL =
+            List.of(
+                    Rule.single(CertificateRules::invalid),
+                    Rule.single(CertificateRules::expiring),
+                    Rule.single(CertificateRules::rotationIncomplete));
+
+    private CertificateRules() {}
+
+    static Optional<Condition> invalid(ClusterFacts facts) {
+        return CertificateValidity.check(
+                        facts.spec(), facts.certificates().all(), facts.view(), facts.now())
+                .map(found ->
+                        Condition.of(Reason.CERTIFICATE_INVALID, found.problem())
+                                .withRemedy(found.remedy()))
+                .or(() -> otherAuthorities(facts));
+    }
+
+    /// Advises the escrow if the members' TLS fails although the certificates in the state are
+    /// valid. Only the escrow has CAs that are newer than the state.
+    private static Optional<Condition> otherAuthorities(ClusterFacts facts) {
+        boolean rejected =
+                facts.view().hosts().stream()
+                        .filter(host -> host.owned() && host.running())
+                        .anyMatch(host ->
+                                host.probe() instanceof NoResponse(var reason, var _)
+                                        && reason.contains("TLS failed"));
+        if (!rejected || !facts.view().answers().isEmpty()) {
+            return Optional.empty();
+        }
+        return facts.certificates()
+                .outdatedStateCommand()
+                .map(move ->
+                        Condition.of(
+                                        Reason.CERTIFICATE_INVALID,
+                                        "TLS connections fail: the members may use other CAs than"
+                                                + " the state has")
+                                .withRemedy(
+                                        "check whether the state is a copy from before a CA rotation; if it is, stop the daemon and run:\n%s\n%s"
+                                                .formatted(move, ClusterRegistry.RECOVER_MANAGER)));
+    }
+
+    static Optional<Condition> expiring(ClusterFacts facts) {
+        Optional<Usable> first =
+                facts.certificates().all().stream().min(Comparator.comparing(Usable::notAfter));
+        if (first.isEmpty() || invalid(facts).isPresent()) {
+            return Optional.empty();
+        }
+        if (facts.can(Capability.ISSUE_CERTIFICATES)) {
+            return renewalOverdue(
+                    facts.spec().requireManaged(), first.get().notAfter(), facts.now());
+        }
+        return ownerMustRenew(facts.spec(), first.get());
+    }
+
+    /// Warns when a quarter of the lifetime is left. The daemon renews at one third, so the renewal
+    /// is overdue by then.
+    private static Optional<Condition> renewalOverdue(
+            ManagedSpec spec, Instant expiry, Instant now) {
+        var overdue = expiry.minus(spec.tls().leafValidity().dividedBy(4));
+        if (!now.isAfter(overdue)) {
+            return Optional.empty();
+        }
+        var message =
+                "a certificate %s at %s"
+                        .formatted(expiry.isAfter(now) ? "expires" : "expired", Text.time(expiry));
+        return Optional.of(
+                Condition.of(Reason.CERTIFICATE_EXPIRING, message)
+                        .withRemedy("quorate certs status -c " + spec.name()));
+    }
+
+    /// Warns in the last tenth of the lifetime. Owners renew earlier: kubeadm's certificates last a
+    /// year, and k3s renews its own 90 days before they expire.
+    private static Optional<Condition> ownerMustRenew(ClusterSpec spec, Usable client) {
+        if (client.remaining()
+                        .compareTo(
+                                Duration.between(client.notBefore(), client.notAfter())
+                                        .dividedBy(10))
+                > 0) {
+            return Optional.empty();
+        }
+        var file = spec.requireExternal().client().orElseThrow().certFile();
+        var condition =
+                Condition.of(
+                        Reason.CERTIFICATE_EXPIRING,
+                        "client certificate %s expires at %s; renew it with the tool that issued it"
+                                .formatted(file, Text.time(client.notAfter())));
+        return Optional.of(
+                spec.requireExternal()
+                        .refreshCommand(spec.name())
+                        .map(condition::withRemedy)
+                        .orElse(condition));
+    }
+
+    static Optional<Condition> rotationIncomplete(ClusterFacts facts) {
+        Phase phase = facts.certificates().rotation();
+        if (phase == Phase.NONE) {
+            return Optional.empty();
+        }
+        String when = phase == Phase.STARTED ? "  # once every client trusts the new CA" : "";
+        return Optional.of(
+                Condition.of(Reason.CA_ROTATION_INCOMPLETE, phase.describe())
+                        .withRemedy(phase.nextCommand(facts.name()) + when));
+    }
+}

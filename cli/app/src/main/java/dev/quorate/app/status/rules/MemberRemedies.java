@@ -1,0 +1,176 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.MemberStatus;
+import dev.quorate.manager.etcd.AccessDenied;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.ProbeResult;
+import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Chooses the commands for an outage or an unhealthy member.
+final class MemberRemedies {
+    private MemberRemedies() {}
+
+    /// Whatever refuses access is not lost, so nothing is repaired or recovered before access
+    /// works. A member that does not answer in time may be healthy, so it is no reason for a change
+    /// either.
+    static String forCluster(ClusterFacts facts) {
+        List<MemberStatus> members = facts.members();
+        List<MemberStatus> late = members.stream().filter(MemberStatus::late).toList();
+        Optional<String> access =
+                late.stream()
+                        .flatMap(
+                                member -> accessRemedy(facts.spec(), facts.view(), member).stream())
+                        .findFirst();
+        if (access.isEmpty() && facts.view().answers().isEmpty()) {
+            access = firstRefusal(facts.view()).map(found -> accessRemedy(facts.spec(), found));
+        }
+        if (access.isEmpty() && members.isEmpty()) {
+            access =
+                    facts.view().hosts().stream()
+                            .flatMap(host -> host.sshRemedy().stream())
+                            .findFirst();
+        }
+        if (access.isPresent()) {
+            return access.get();
+        }
+        if (!late.isEmpty()
+                && members.stream().allMatch(MemberStatus::mayBeHealthy)
+                && facts.can(Capability.CHANGE_MEMBERS)) {
+            return inspectCommand(facts.name(), facts.view(), late.getFirst());
+        }
+        return repair(facts);
+    }
+
+    static String forMember(ClusterFacts facts, MemberStatus member) {
+        Optional<String> access = accessRemedy(facts.spec(), facts.view(), member);
+        if (access.isPresent()) {
+            return access.get();
+        }
+        if (member.late() && facts.can(Capability.CHANGE_MEMBERS)) {
+            return inspectCommand(facts.name(), facts.view(), member);
+        }
+        if (member.state() == MemberStatus.State.CRASHED && facts.view().quorum().held()) {
+            return "quorate member logs %s -c %s\n%s"
+                    .formatted(member.label(), facts.name(), forCluster(facts));
+        }
+        return forCluster(facts);
+    }
+
+    static String repair(ClusterFacts facts) {
+        if (facts.can(Capability.CHANGE_MEMBERS)) {
+            return facts.diagnosis()
+                    .remedy()
+                    .orElseGet(() -> repairCommand(facts.name(), facts.view(), facts.members()));
+        }
+        String runbook = "quorate dr runbook -c " + facts.name();
+        if (facts.can(Capability.RECOVER_QUORUM)
+                && facts.view().answers().stream().noneMatch(Answered::linearizable)) {
+            return "quorate dr recover-quorum -c %s\n%s".formatted(facts.name(), runbook);
+        }
+        return runbook;
+    }
+
+    static Optional<NoResponse> firstRefusal(ClusterView view) {
+        return view.probes().values().stream()
+                .flatMap(probe -> probe.refusal().stream())
+                .findFirst();
+    }
+
+    static Optional<ProbeResult.NoResponse> refusal(ClusterView view, MemberStatus member) {
+        return member.clientUrl()
+                .filter(_ -> !member.responded())
+                .map(view.probes()::get)
+                .flatMap(ProbeResult::refusal);
+    }
+
+    /// Returns the steps that restore access, if a member's etcd or host answers but cannot be
+    /// used.
+    private static Optional<String> accessRemedy(
+            ClusterSpec spec, ClusterView view, MemberStatus member) {
+        return view.host(member.host())
+                .filter(_ -> !member.responded())
+                .flatMap(HostView::sshRemedy)
+                .or(() -> refusal(view, member).map(found -> accessRemedy(spec, found)));
+    }
+
+    private static String accessRemedy(ClusterSpec spec, ProbeResult.NoResponse refusal) {
+        var tls = refusal.kind() == EtcdException.Kind.UNTRUSTED;
+        if (spec.can(Capability.ISSUE_CERTIFICATES)) {
+            return tls
+                    ? "quorate certs status -c %1$s\nquorate certs renew -c %1$s  # installs new certificates"
+                            .formatted(spec.name())
+                    : AccessDenied.remedy(spec.name());
+        }
+        var external = spec.requireExternal();
+        var files =
+                tls
+                        ? Stream.concat(
+                                external.caFile().stream(),
+                                external.client().stream()
+                                        .flatMap(client ->
+                                                Stream.of(client.certFile(), client.keyFile())))
+                        : external.login().stream()
+                                .map(ExternalSpec.Login::passwordFile)
+                                .filter(_ -> refusal.kind() == EtcdException.Kind.DENIED);
+        var update =
+                external.refreshCommand(spec.name())
+                        .filter(_ -> tls)
+                        .or(() ->
+                                files.map(Object::toString)
+                                        .reduce((one, other) -> one + ", " + other)
+                                        .map("put etcd's current credentials into "::concat));
+        return update.map(step -> step + "\n").orElse("")
+                + "quorate cluster apply -c %s -f COPY  # if a copy of the spec needs other endpoints, TLS files or a login"
+                        .formatted(spec.name());
+    }
+
+    private static String inspectCommand(String cluster, ClusterView view, MemberStatus member) {
+        var server =
+                view.host(member.host()).filter(host -> !host.spec().local() && !host.reachable());
+        if (server.isEmpty()) {
+            return "quorate member logs %s -c %s".formatted(member.label(), cluster);
+        }
+        var check = "quorate host check -c " + cluster;
+        // If no server is reachable, the cause is probably on this machine.
+        if (server.get().answered().isPresent()
+                || view.hosts().stream().noneMatch(HostView::reachable)) {
+            return check;
+        }
+        if (view.quorum().held()) {
+            return "%s\nquorate member replace %s -c %s  # if its host is lost"
+                    .formatted(check, member.label(), cluster);
+        }
+        // A host that answers is not lost.
+        if (view.hosts().stream()
+                .anyMatch(host -> host.sshRemedy().isPresent() && host.answered().isEmpty())) {
+            return check;
+        }
+        return "%s\nquorate dr recover-quorum -c %s  # if the hosts are lost"
+                .formatted(check, cluster);
+    }
+
+    private static String repairCommand(
+            String cluster, ClusterView view, List<MemberStatus> members) {
+        var quorum = view.quorum();
+        // `cluster apply` can do nothing about a server that it cannot reach.
+        if (view.hosts().stream().noneMatch(host -> host.spec().local() || host.reachable())) {
+            return "quorate host check -c " + cluster;
+        }
+        return members.stream()
+                .filter(member -> quorum.held() && member.needsReplacement())
+                .findFirst()
+                .map(member -> "quorate member replace %s -c %s".formatted(member.label(), cluster))
+                .orElse("quorate cluster apply -c " + cluster);
+    }
+}

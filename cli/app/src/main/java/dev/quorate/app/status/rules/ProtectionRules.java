@@ -1,0 +1,228 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Text;
+import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.manager.etcd.AccessDenied;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.cron.CronSchedule;
+import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.restore.drill.LatestDrill;
+import dev.quorate.restore.rebuild.RevisionBump;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/// Reports that a restore would lose more writes, or take longer, than the spec promises.
+final class ProtectionRules {
+    static final List<Rule> ALL =
+            List.of(
+                    Rule.single(ProtectionRules::noRestorePoint),
+                    Rule.single(ProtectionRules::restoredWithoutBackup),
+                    Rule.single(ProtectionRules::backupsDenied),
+                    Rule.single(ProtectionRules::archiveStalled),
+                    Rule.single(ProtectionRules::backupOverdue),
+                    Rule.single(ProtectionRules::archiveFailing),
+                    Rule.single(ProtectionRules::spoolFull),
+                    Rule.single(ProtectionRules::rpoMissed),
+                    Rule.single(ProtectionRules::rtoMissed),
+                    Rule.single(ProtectionRules::drillFailed));
+
+    private static final Duration FIRST_BACKUP_WAIT = Duration.ofHours(1);
+
+    /// Longer than an election, a restart of the daemon or a few retries of an upload.
+    private static final Duration ARCHIVE_DELAY_MAX = Duration.ofMinutes(2);
+
+    /// The time that a scheduled backup may take.
+    private static final Duration BACKUP_DELAY_MAX = Duration.ofMinutes(10);
+
+    private ProtectionRules() {}
+
+    static Optional<Condition> noRestorePoint(ClusterFacts facts) {
+        BackupStatus backups = facts.backups();
+        boolean hadBackup = facts.store().lastBackup().isPresent();
+        boolean overdue =
+                backups.nextRun(JobType.SNAPSHOT).isPresent()
+                        && backups.createdAt().plus(FIRST_BACKUP_WAIT).isBefore(facts.now());
+        if (backups.newest().isPresent()
+                || !(hadBackup || overdue)
+                || StoreRules.objectsMissing(facts).isPresent()) {
+            return Optional.empty();
+        }
+        String message =
+                hadBackup
+                        ? "no restore point exists: every backup is unreadable, missing, corrupt or"
+                                + " suspect"
+                        : "no restore point is known: no backup was taken";
+        return Optional.of(
+                Condition.of(Reason.NO_RESTORE_POINT, message).withRemedy(backUp(facts)));
+    }
+
+    static Optional<Condition> restoredWithoutBackup(ClusterFacts facts) {
+        long revision = facts.view().revision();
+        // Only a restore raises the revision this far. The backup of the old data may be later than
+        // the revision that it was raised from.
+        boolean behind =
+                facts.backups()
+                        .newest()
+                        .filter(last -> revision - last.revision() >= RevisionBump.REVISIONS / 2)
+                        .isPresent();
+        if (!behind
+                || facts.record().inPlace().isEmpty()
+                || facts.record().state() != State.ACTIVE) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.NO_RESTORE_POINT,
+                                "the restored data has no backup in the last listing of the store")
+                        .withRemedy(backUp(facts)));
+    }
+
+    static Optional<Condition> backupsDenied(ClusterFacts facts) {
+        return facts.checks()
+                .snapshotsDenied()
+                .map(error ->
+                        Condition.of(
+                                        Reason.BACKUPS_DENIED,
+                                        "etcd denies backups to Quorate: " + error)
+                                .withRemedy(AccessDenied.remedy(facts.spec())));
+    }
+
+    static Optional<Condition> archiveStalled(ClusterFacts facts) {
+        Optional<ClusterSpec.FlushSettings> archive = facts.spec().backup().archive();
+        Optional<ClusterFacts.DaemonProcess> daemon = facts.manager().daemon();
+        if (archive.isEmpty() || daemon.isEmpty() || facts.record().state() != State.ACTIVE) {
+            return Optional.empty();
+        }
+        Instant expected =
+                Collections.max(List.of(daemon.get().since(), facts.record().createdAt()));
+        Instant archived = facts.backups().archivedUntil().orElse(expected);
+        // The archive of restored data starts at its first backup, however long the outage was.
+        Instant since =
+                facts.history()
+                        .lineage()
+                        .map(CurrentLineage::since)
+                        .filter(begun -> begun.isAfter(archived) && !begun.isAfter(facts.now()))
+                        .orElse(archived);
+        Instant stalled = since.plus(archive.get().flushEvery()).plus(ARCHIVE_DELAY_MAX);
+        if (!facts.now().isAfter(stalled)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.ARCHIVE_STALLED,
+                                "the archive has not advanced for "
+                                        + Text.age(Duration.between(since, facts.now())))
+                        .withSince(stalled)
+                        .withRemedy(archiveStatus(facts)));
+    }
+
+    /// Applies with or without a daemon. One missed backup is only a warning of its job.
+    static Optional<Condition> backupOverdue(ClusterFacts facts) {
+        BackupStatus backups = facts.backups();
+        Optional<CronSchedule> schedule = facts.spec().backup().snapshots();
+        if (schedule.isEmpty() || backups.newest().isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Instant> overdue =
+                schedule.get()
+                        .nextAfter(backups.protectedUntil())
+                        .flatMap(schedule.get()::nextAfter)
+                        .map(slot -> slot.plus(BACKUP_DELAY_MAX));
+        if (overdue.filter(facts.now()::isAfter).isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.BACKUP_OVERDUE,
+                                "the newest known restore point is %s old, and two scheduled backups are missing"
+                                        .formatted(Text.age(backups.rpo())))
+                        .withSince(overdue.get())
+                        .withRemedy(backUp(facts)));
+    }
+
+    static Optional<Condition> archiveFailing(ClusterFacts facts) {
+        return facts.backups()
+                .archiveProblem()
+                .map(problem ->
+                        Condition.of(Reason.ARCHIVE_FAILING, "archiving is failing: " + problem)
+                                .withRemedy(archiveStatus(facts)));
+    }
+
+    static Optional<Condition> spoolFull(ClusterFacts facts) {
+        if (facts.backups().archiver().filter(ArchiverHeartbeat::spoolFull).isEmpty()) {
+            return Optional.empty();
+        }
+        return facts.backups()
+                .archiveProblem()
+                .map(problem ->
+                        Condition.of(Reason.SPOOL_FULL, "archiving has stopped: " + problem)
+                                .withRemedy(archiveStatus(facts)));
+    }
+
+    static Optional<Condition> rpoMissed(ClusterFacts facts) {
+        BackupStatus backups = facts.backups();
+        if (!backups.rpoMissed()) {
+            return Optional.empty();
+        }
+        Duration objective = facts.spec().objectives().rpo().orElseThrow();
+        String usual =
+                facts.spec().backup().archive().isPresent() ? archiveStatus(facts) : backUp(facts);
+        String remedy =
+                AutomationRules.failingJobs(facts).stream()
+                        .flatMap(job -> job.remedy().stream())
+                        .findFirst()
+                        .orElse(usual);
+        return Optional.of(
+                Condition.of(
+                                Reason.RPO_MISSED,
+                                "RPO is %s, above the objective of %s"
+                                        .formatted(Text.age(backups.rpo()), Text.age(objective)))
+                        .withSince(backups.protectedUntil().plus(objective))
+                        .withRemedy(
+                                backups.daemonRunning() ? remedy : facts.manager().startCommand()));
+    }
+
+    static Optional<Condition> rtoMissed(ClusterFacts facts) {
+        if (!facts.backups().rtoMissed()) {
+            return Optional.empty();
+        }
+        LatestDrill drill = facts.backups().drill().orElseThrow();
+        Duration objective = facts.spec().objectives().rto().orElseThrow();
+        return Optional.of(
+                Condition.of(
+                                Reason.RTO_MISSED,
+                                "the last drill took %s, above the RTO objective of %s"
+                                        .formatted(
+                                                Text.seconds(BackupStatus.duration(drill)),
+                                                Text.age(objective)))
+                        .withSince(drill.at())
+                        .withRemedy("quorate dr status -c " + facts.name()));
+    }
+
+    static Optional<Condition> drillFailed(ClusterFacts facts) {
+        Optional<LatestDrill> drill = facts.backups().drill();
+        return drill.flatMap(LatestDrill::problem)
+                .map(problem ->
+                        Condition.of(Reason.DRILL_FAILED, "the last drill failed: " + problem)
+                                .withSince(drill.orElseThrow().at())
+                                .withRemedy("quorate dr status -c " + facts.name()));
+    }
+
+    private static String backUp(ClusterFacts facts) {
+        return "quorate backup now -c " + facts.name();
+    }
+
+    private static String archiveStatus(ClusterFacts facts) {
+        return "quorate backup archive status -c " + facts.name();
+    }
+}

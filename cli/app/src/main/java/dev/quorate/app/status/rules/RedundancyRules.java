@@ -1,0 +1,292 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Text;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.Incident;
+import dev.quorate.app.status.model.MemberStatus;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.EndpointView;
+import dev.quorate.manager.observe.ExternalObserver;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.observe.Quorum;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.HostSpec;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// Reports members and hosts that make the cluster survive fewer failures.
+final class RedundancyRules {
+    static final List<Rule> ALL =
+            List.of(
+                    Rule.single(RedundancyRules::noFailureTolerance),
+                    Rule.single(RedundancyRules::fewerVotersThanDesired),
+                    Rule.single(RedundancyRules::twoVoters),
+                    Rule.single(RedundancyRules::minorityOfHosts),
+                    RedundancyRules::supersededEndpoints,
+                    Rule.single(RedundancyRules::neverReached),
+                    RedundancyRules::unhealthyMembers,
+                    RedundancyRules::unreachableServers,
+                    Rule.single(RedundancyRules::zoneMajority));
+
+    private RedundancyRules() {}
+
+    static Optional<Condition> noFailureTolerance(ClusterFacts facts) {
+        Quorum quorum = facts.view().quorum();
+        if (Availability.of(facts) != Availability.AVAILABLE
+                || quorum.faultTolerance() != 0
+                || quorum.healthy() == quorum.voters()
+                || facts.view().partlyObserved()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(Reason.NO_FAILURE_TOLERANCE, "the next failure loses quorum")
+                        .withRemedy(MemberRemedies.forCluster(facts)));
+    }
+
+    static Optional<Condition> fewerVotersThanDesired(ClusterFacts facts) {
+        int voters = facts.view().quorum().voters();
+        int desired = facts.spec().desiredMembers().orElse(0);
+        if (facts.view().membership().isEmpty() || voters >= desired) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.MEMBERS_MISSING,
+                                "the cluster has %s, the spec requires %d"
+                                        .formatted(Text.count(voters, "voter"), desired))
+                        .withRemedy(MemberRemedies.repair(facts)));
+    }
+
+    /// With more members in the spec, the missing ones are already reported.
+    static Optional<Condition> twoVoters(ClusterFacts facts) {
+        if (facts.spec().desiredMembers().orElse(0) != 2 || facts.view().voters().size() != 2) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.MEMBERS_MISSING,
+                                "the cluster has 2 voters, so any failure loses quorum")
+                        .withRemedy("quorate cluster scale 3 -c " + facts.name()));
+    }
+
+    static Optional<Condition> minorityOfHosts(ClusterFacts facts) {
+        int hosts = facts.spec().accessibleHosts().size();
+        int members = facts.view().members().size();
+        if (facts.can(Capability.GUARD_HISTORY)
+                || facts.view().membership().isEmpty()
+                || 2 * members > hosts) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.MEMBERS_MISSING,
+                                "the cluster has %s, but the spec has %d hosts; a node that lost its data may have bootstrapped an empty cluster"
+                                        .formatted(Text.count(members, "member"), hosts))
+                        .withRemedy(
+                                "quorate dr recover-quorum -c %1$s --from MEMBER --dry-run  # with a member that still has the data\nquorate cluster apply -c %1$s -f SPEC  # or, if you removed the members, without their hosts"
+                                        .formatted(facts.name())));
+    }
+
+    static List<Condition> supersededEndpoints(ClusterFacts facts) {
+        var conditions = new ArrayList<Condition>();
+        for (EndpointView endpoint : facts.view().endpoints()) {
+            if (endpoint.probe() instanceof NoResponse(var reason, var _)
+                    && reason.endsWith(ExternalObserver.SUPERSEDED)) {
+                String host = endpoint.url().getHost();
+                String stop = facts.spec().requireExternal().stopCommand();
+                conditions.add(
+                        Condition.of(Reason.MEMBER_UNHEALTHY, host, "etcd at " + reason)
+                                .withRemedy("sudo %s  # on %s".formatted(stop, host)));
+            }
+        }
+        return conditions;
+    }
+
+    /// One condition covers all, because a load balancer changes which members these are.
+    static Optional<Condition> neverReached(ClusterFacts facts) {
+        List<String> names =
+                facts.members().stream()
+                        .filter(member -> member.state() == MemberStatus.State.UNKNOWN)
+                        .map(MemberStatus::label)
+                        .toList();
+        if (names.isEmpty() || facts.can(Capability.PROVISION)) {
+            return Optional.empty();
+        }
+        String cause =
+                names.size() == 1
+                        ? "it has never been reachable from this machine at its own address"
+                        : "they have never been reachable from this machine at their own addresses";
+        return Optional.of(
+                Condition.of(
+                        Reason.MEMBER_UNREACHABLE,
+                        "the health of %s is unknown: %s".formatted(Incident.names(names), cause)));
+    }
+
+    static List<Condition> unhealthyMembers(ClusterFacts facts) {
+        var conditions = new ArrayList<Condition>();
+        Availability availability = Availability.of(facts);
+        for (MemberStatus member : facts.members()) {
+            if (hasFault(facts, member, availability)) {
+                conditions.add(
+                        Condition.of(
+                                        Reason.MEMBER_UNHEALTHY,
+                                        member.label(),
+                                        describe(member, facts.view()))
+                                .withRemedy(MemberRemedies.forMember(facts, member)));
+            }
+        }
+        return conditions;
+    }
+
+    private static boolean hasFault(
+            ClusterFacts facts, MemberStatus member, Availability availability) {
+        if (availability == Availability.UNOBSERVED && member.late()) {
+            return false;
+        }
+        return switch (member.state()) {
+            case HEALTHY -> false;
+            // A member that only lacks the others has no fault of its own.
+            case LEADERLESS, SLOW -> availability != Availability.QUORUM_LOST;
+            // An owner may keep learners, and members that this machine cannot reach.
+            case LEARNING, UNKNOWN -> facts.can(Capability.PROVISION);
+            case PARTITIONED,
+                    UNRESPONSIVE,
+                    UNREACHABLE,
+                    UNSTARTED,
+                    STOPPED,
+                    CRASHED,
+                    CORRUPT,
+                    LOST ->
+                    true;
+        };
+    }
+
+    /// Says which of SSH and etcd fail for a member.
+    private static String describe(MemberStatus member, ClusterView view) {
+        var server =
+                view.host(member.host())
+                        .filter(host -> !host.spec().local() && host.answered().isEmpty());
+        var volume =
+                view.host(member.host()).map(host -> host.diagnostics().otherVolume()).orElse("");
+        if (member.state() == MemberStatus.State.UNKNOWN && !volume.isEmpty()) {
+            return "%s lacks its data volume: %s".formatted(member.label(), volume);
+        }
+        if (view.host(member.host())
+                .filter(host -> host.superseded() && host.running())
+                .isPresent()) {
+            return member.label()
+                    + " is still running with the data from before the restore, and may accept"
+                    + " writes that the restore discards";
+        }
+        var refusal = MemberRemedies.refusal(view, member);
+        if (refusal.isPresent()) {
+            return "%s is running, but Quorate cannot use it: %s"
+                    .formatted(member.label(), refusal.get().reason());
+        }
+        if (server.isEmpty()
+                || (server.get().reachable() && member.state() != MemberStatus.State.UNREACHABLE)) {
+            return member.describe();
+        }
+        if (server.get().reachable()) {
+            return member.label() + " is running, but etcd is unreachable";
+        }
+        if (server.get().sshRemedy().isPresent()) {
+            return member.label() + " is unreachable, and " + server.get().inspectionError();
+        }
+        return member.label() + " is unreachable: neither SSH nor etcd responds";
+    }
+
+    /// Reports the servers that cannot be inspected, unless the condition of their member says so.
+    static List<Condition> unreachableServers(ClusterFacts facts) {
+        if (Availability.of(facts) == Availability.UNOBSERVED) {
+            return List.of();
+        }
+        ClusterView view = facts.view();
+        var conditions = new ArrayList<Condition>();
+        var reported =
+                MemberStatus.of(view, Set.of()).stream()
+                        .filter(member -> !member.responded())
+                        .map(MemberStatus::host)
+                        .toList();
+        for (var host : view.hosts()) {
+            if (!host.spec().local() && !host.reachable() && !reported.contains(host.name())) {
+                var message =
+                        "%s host %s%s: %s"
+                                .formatted(
+                                        host.sshRemedy().isPresent()
+                                                ? "cannot log in to"
+                                                : "SSH is unreachable on",
+                                        host.name(),
+                                        host.answered().isPresent() ? " (etcd responds)" : "",
+                                        host.inspectionError());
+                conditions.add(
+                        Condition.of(Reason.SSH_UNREACHABLE, host.name(), message)
+                                .withRemedy(
+                                        host.sshRemedy()
+                                                .orElse("quorate host check -c " + facts.name())));
+            }
+        }
+        return conditions;
+    }
+
+    static Optional<Condition> zoneMajority(ClusterFacts facts) {
+        ClusterView view = facts.view();
+        // A repair comes first, and it chooses the zone of the new member.
+        if (!view.members().stream().allMatch(MemberView::healthy)
+                || view.voters().size() != facts.spec().desiredMembers().orElse(0)) {
+            return Optional.empty();
+        }
+        Optional<HostSpec> spare =
+                view.hosts().stream()
+                        .filter(HostView::vacant)
+                        .map(HostView::spec)
+                        .filter(host -> !host.zone().isEmpty())
+                        .min(Comparator.comparingInt(host -> votersIn(view, host.zone()).size()));
+        Optional<String> zone =
+                view.hosts().stream()
+                        .map(host -> host.spec().zone())
+                        .filter(name ->
+                                !name.isEmpty()
+                                        && votersIn(view, name).size() >= view.quorum().required())
+                        .findFirst();
+        if (spare.isEmpty() || zone.isEmpty()) {
+            return Optional.empty();
+        }
+        List<MemberView> crowded = votersIn(view, zone.get());
+        // The move would only pass the majority on to the other zone.
+        if (votersIn(view, spare.get().zone()).size() + 1 >= crowded.size()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.ZONE_MAJORITY,
+                                "zone %s has %d/%d voters, so its failure loses quorum; host %s in zone %s is free"
+                                        .formatted(
+                                                zone.get(),
+                                                crowded.size(),
+                                                view.voters().size(),
+                                                spare.get().name(),
+                                                spare.get().zone()))
+                        .withRemedy(
+                                "quorate member replace %s --with %s -c %s"
+                                        .formatted(
+                                                crowded.getLast().member().label(),
+                                                spare.get().name(),
+                                                facts.name())));
+    }
+
+    private static List<MemberView> votersIn(ClusterView view, String zone) {
+        return view.voters().stream()
+                .filter(voter ->
+                        voter.host().filter(host -> host.spec().zone().equals(zone)).isPresent())
+                .toList();
+    }
+}

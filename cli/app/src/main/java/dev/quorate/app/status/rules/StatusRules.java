@@ -1,0 +1,159 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Text;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.Health;
+import dev.quorate.app.status.model.Incident;
+import dev.quorate.app.status.model.RemediationStatus;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.store.StoreProtection;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.Quorum;
+import dev.quorate.manager.plan.RestoreSuggestion;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Computes the status of a cluster from its [ClusterFacts].
+public final class StatusRules {
+    private static final List<Rule> RULES =
+            Stream.of(
+                            AvailabilityRules.ALL,
+                            RedundancyRules.ALL,
+                            IntegrityRules.ALL,
+                            ProtectionRules.ALL,
+                            StoreRules.ALL,
+                            CapacityRules.ALL,
+                            CertificateRules.ALL,
+                            LifecycleRules.ALL,
+                            AutomationRules.ALL)
+                    .flatMap(List::stream)
+                    .toList();
+
+    private StatusRules() {}
+
+    /// Returns the conditions that apply, most severe first.
+    public static List<Condition> conditions(ClusterFacts facts) {
+        return RULES.stream()
+                .flatMap(rule -> rule.apply(facts).stream())
+                .map(condition -> condition.withRemedy(remedy(facts, condition)))
+                .sorted(Comparator.comparing(Condition::reason))
+                .toList();
+    }
+
+    /// Returns whether the probes show an outage, as opposed to a manager that is too slow.
+    public static boolean observed(List<Condition> conditions) {
+        return conditions.stream().noneMatch(each -> each.reason() == Reason.MANAGER_STARVED);
+    }
+
+    /// Withholds a remedy that cannot work before another condition has ended.
+    private static String remedy(ClusterFacts facts, Condition condition) {
+        // The usual remedies, such as a restore, are wrong for a half-created or half-destroyed
+        // cluster.
+        if (LifecycleRules.ofRecord(facts.record()).isPresent()
+                && condition.reason() != Reason.LIFECYCLE_INCOMPLETE) {
+            return "";
+        }
+        boolean needsTls =
+                condition.reason() != Reason.SSH_UNREACHABLE
+                        && (condition.type() == Condition.Type.AVAILABILITY
+                                || condition.type() == Condition.Type.REDUNDANCY);
+        if (needsTls && CertificateRules.invalid(facts).isPresent()) {
+            return "";
+        }
+        return RestoreSuggestion.withIdentity(condition.remedy().orElse(""), facts.spec());
+    }
+
+    /// @param store the address of the configured backup store
+    public static ClusterStatus status(ClusterFacts facts, StoreAddress store) {
+        ClusterView view = facts.view();
+        List<Condition> conditions = conditions(facts);
+        List<Incident> incidents =
+                Incident.of(conditions, Optional.of(new Incident.Context(view, facts.backups())));
+        Health health = Health.of(conditions);
+        Quorum quorum = view.quorum();
+        StoreProtection protection =
+                facts.store()
+                        .inventory()
+                        .map(StoreInventory::protection)
+                        .orElse(StoreProtection.UNKNOWN);
+        Optional<Instant> expiry =
+                facts.certificates().all().stream()
+                        .map(Usable::notAfter)
+                        .min(Comparator.naturalOrder());
+        return new ClusterStatus(
+                facts.name(),
+                facts.spec().mode(),
+                health != Health.UNKNOWN,
+                view.membership().map(list -> "%016x".formatted(list.clusterId())).orElse(""),
+                lineage(facts),
+                health,
+                conditions,
+                incidents,
+                new ClusterStatus.QuorumStatus(
+                        quorum.voters(),
+                        quorum.healthy(),
+                        quorum.required(),
+                        quorum.faultTolerance()),
+                view.leader().map(leader -> leader.member().id().toString()),
+                Optional.of(view.revision()).filter(revision -> revision > 0),
+                view.membership().map(Membership::confirmed).orElse(false),
+                facts.members(),
+                new ClusterStatus.BackupTarget(
+                        store.toString(),
+                        !facts.spec().backup().recipients().isEmpty(),
+                        protection.text()),
+                facts.backups(),
+                new ClusterStatus.Certificates(expiry.map(Text::time)),
+                facts.manager()
+                        .operation()
+                        .map(holder ->
+                                new ClusterStatus.RunningOperation(
+                                        holder.command(),
+                                        holder.user(),
+                                        holder.since(),
+                                        holder.pid())),
+                RemediationStatus.of(facts.manager(), view.at()),
+                next(incidents, health));
+    }
+
+    private static Optional<String> lineage(ClusterFacts facts) {
+        Optional<LineageId> first =
+                facts.view()
+                        .membership()
+                        .map(Membership::clusterId)
+                        .or(facts.diagnosis()::clusterId)
+                        .map(id -> LineageId.of(id, facts.record().incarnation()));
+        // After a rollback, the cluster has the same ID but a later lineage.
+        return facts.history()
+                .lineage()
+                .map(CurrentLineage::lineage)
+                .filter(last -> first.isEmpty() || last.startsWith(first.get().clusterId()))
+                .or(() -> first.map(LineageId::text));
+    }
+
+    /// Joins the remedies of the incidents behind the verdict, or of the warnings if the cluster is
+    /// healthy.
+    private static Optional<String> next(List<Incident> incidents, Health health) {
+        return incidents.stream()
+                .filter(incident ->
+                        health == Health.HEALTHY
+                                ? incident.first().needsAttention()
+                                : incident.first().affectsHealth())
+                .flatMap(incident -> incident.next().stream())
+                .flatMap(String::lines)
+                .distinct()
+                .reduce((first, second) -> first + "\n" + second);
+    }
+}

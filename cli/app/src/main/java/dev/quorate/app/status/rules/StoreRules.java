@@ -1,0 +1,197 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Text;
+import dev.quorate.app.backup.ControlPlaneBackup;
+import dev.quorate.app.backup.CopyService;
+import dev.quorate.app.backup.EscrowService;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.SecondaryReport;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.backup.status.SecondaryStatus;
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.backup.store.StoreProtection;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Reports what the last scan, probe or upload has found in the backup stores.
+public final class StoreRules {
+    static final List<Rule> ALL =
+            List.of(
+                    Rule.single(StoreRules::probe),
+                    Rule.single(StoreRules::objectsMissing),
+                    Rule.single(StoreRules::objectsUnreadable),
+                    StoreRules::secondary,
+                    Rule.single(StoreRules::escrowMissing),
+                    Rule.single(StoreRules::escrowOutdated));
+
+    /// The limit of the alert QuorateClockSkew. The store reports whole seconds.
+    private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(2);
+
+    private StoreRules() {}
+
+    static Optional<Condition> probe(ClusterFacts facts) {
+        return facts.store().probe();
+    }
+
+    /// Returns the condition for a failed probe of the backup store.
+    public static Condition unreachable(String cluster, String problem, Optional<String> remedy) {
+        return Condition.of(Reason.STORE_UNREACHABLE, "cannot use the backup store: " + problem)
+                .withRemedy(
+                        remedy.orElse(
+                                "quorate backup list -c %s  # checks the store again"
+                                        .formatted(cluster)));
+    }
+
+    /// Returns the condition for a clock that differs from the store's.
+    ///
+    /// @param ahead how far the daemon's clock is ahead; negative if it is behind
+    public static Optional<Condition> clockSkew(Duration ahead) {
+        if (ahead.abs().compareTo(CLOCK_SKEW_MAX) <= 0) {
+            return Optional.empty();
+        }
+        var message =
+                "the daemon's clock is %s %s the backup store's, so a restore to a time may select the wrong revision"
+                        .formatted(
+                                Text.age(ahead.abs()), ahead.isNegative() ? "behind" : "ahead of");
+        return Optional.of(
+                Condition.of(Reason.CLOCK_SKEW, message)
+                        .withRemedy(
+                                "timedatectl  # on the daemon's machine: shows whether the clock is"
+                                        + " synchronized"));
+    }
+
+    static Optional<Condition> objectsMissing(ClusterFacts facts) {
+        Optional<String> loss = facts.store().inventory().flatMap(StoreInventory::loss);
+        if (loss.isEmpty()) {
+            return Optional.empty();
+        }
+        StoreInventory last = facts.store().inventory().orElseThrow();
+        return Optional.of(
+                Condition.of(
+                                Reason.BACKUPS_MISSING,
+                                "objects that Quorate did not prune were deleted or overwritten in the backup store after %s: %s"
+                                        .formatted(Text.time(last.intactAt()), loss.get()))
+                        .withRemedy(remedy(facts.spec(), last)));
+    }
+
+    private static String remedy(ClusterSpec spec, StoreInventory last) {
+        var cluster = spec.name();
+        var refill =
+                spec.backup()
+                        .secondary()
+                        .flatMap(from ->
+                                spec.backup()
+                                        .store()
+                                        .map(to ->
+                                                CopyService.command(cluster, from, to)
+                                                        + "  # refills it from the secondary"
+                                                        + " store\n"));
+        var past =
+                last.protection().equals(StoreProtection.NONE)
+                        ? ""
+                        : "quorate backup window -c %s --store-time %s  # the bucket before the loss; see docs/guide/ransomware.md\n"
+                                .formatted(cluster, last.intactAt().truncatedTo(ChronoUnit.MILLIS));
+        return past
+                + refill.orElse("")
+                + "quorate backup now -c %1$s\nquorate backup accept-loss -c %1$s  # only if the objects are no longer needed"
+                        .formatted(cluster);
+    }
+
+    static Optional<Condition> objectsUnreadable(ClusterFacts facts) {
+        return facts.store()
+                .inventory()
+                .flatMap(StoreInventory::unread)
+                .map(unread ->
+                        Condition.of(
+                                        Reason.OBJECTS_UNREADABLE,
+                                        "restores may fail: " + unread.problem())
+                                .withRemedy(
+                                        "quorate backup now -c %s  # makes the latest point restorable\n%s"
+                                                .formatted(facts.name(), unread.remedy())));
+    }
+
+    static List<Condition> secondary(ClusterFacts facts) {
+        if (facts.backups().secondary().isEmpty()) {
+            return List.of();
+        }
+        SecondaryReport report = facts.backups().secondary().get();
+        String copy = report.problems().copy();
+        if (copy.isEmpty()
+                && facts.backups().daemonRunning()
+                && report.lagSeconds().compareTo(SecondaryStatus.LAG_MAX) > 0) {
+            copy =
+                    report.currentAsOf().isPresent()
+                            ? "more than %s behind".formatted(Text.age(SecondaryStatus.LAG_MAX))
+                            : "the first copy is not complete";
+        }
+        StoreAddress store = facts.spec().backup().secondary().orElseThrow();
+        String there = " -c " + facts.name() + ShellText.arguments(store.arguments());
+        return Stream.of(
+                        secondaryTask("copy", copy, "quorate backup copy -c " + facts.name()),
+                        secondaryTask(
+                                "retention",
+                                report.problems().retention(),
+                                "quorate backup prune" + there + " --dry-run"),
+                        secondaryTask(
+                                "drill", report.problems().drill(), "quorate dr drill" + there))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private static Optional<Condition> secondaryTask(String task, String problem, String remedy) {
+        if (problem.isEmpty()) {
+            return Optional.empty();
+        }
+        String message = "secondary store, %s: %s".formatted(task, problem);
+        return Optional.of(
+                Condition.of(Reason.SECONDARY_FAILING, task, message).withRemedy(remedy));
+    }
+
+    static Optional<Condition> escrowMissing(ClusterFacts facts) {
+        if (EscrowService.missing(facts.spec())) {
+            return Optional.of(
+                    Condition.of(
+                                    Reason.ESCROW_MISSING,
+                                    "there is no escrow: the CAs are lost if Quorate's state is"
+                                            + " lost")
+                            .withRemedy(EscrowService.enable(facts.name())));
+        }
+        return ControlPlaneBackup.unprotected(facts.spec())
+                .map(message ->
+                        Condition.of(Reason.ESCROW_MISSING, message)
+                                .withRemedy(ControlPlaneBackup.enable(facts.spec())));
+    }
+
+    static Optional<Condition> escrowOutdated(ClusterFacts facts) {
+        if (escrowMissing(facts).isPresent()) {
+            return Optional.empty();
+        }
+        ClusterFacts.EscrowFacts escrow = facts.store().escrow();
+        String message;
+        if (escrow.failure().isPresent()) {
+            message = "the escrow is outdated: " + escrow.failure().get();
+        } else if (escrow.nodesUnread()) {
+            message =
+                    "the escrow may be outdated: this manager has not read the control plane files"
+                            + " yet";
+        } else if (escrow.changed() && facts.manager().operation().isEmpty()) {
+            // An operation uploads the escrow when it ends.
+            message = "the escrow is outdated";
+        } else {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(Reason.ESCROW_OUTDATED, message)
+                        .withRemedy(
+                                "quorate backup now -c %s  # also uploads the escrow"
+                                        .formatted(facts.name())));
+    }
+}

@@ -1,0 +1,49 @@
+package dev.quorate.app.wiring;
+
+import dev.quorate.Clock;
+import dev.quorate.ProcessorTime;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.EtcdInstaller;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.restore.install.EtcdutlRestore;
+import dev.quorate.restore.install.RestoreTool;
+
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+
+/// Everything outside the process that recovery and status depend on. Only the wiring receives this
+/// record; a service gets the ports that it uses.
+///
+/// @param connector etcd, the hosts and time
+/// @param ids the source of incarnations
+public record Ports(
+        ClusterConnector connector,
+        Clusters.StatePort state,
+        StoreOpener stores,
+        EtcdInstaller installer,
+        RestoreTool restoreTool,
+        ProcessorTime processor,
+        RandomGenerator ids) {
+    /// Returns the real ports. Lambdas, unlike method references, load no class until they are
+    /// called.
+    public static Ports system(Map<String, String> variables, InstantSource clock) {
+        return new Ports(
+                ClusterConnector.system(clock),
+                root -> ManagerState.open(root),
+                (address, settings) -> Stores.open(address, settings),
+                EtcdInstaller.on(Machine.current().withVariables(variables)),
+                (binaries, snapshot) -> new EtcdutlRestore(binaries, snapshot),
+                ProcessorTime.SYSTEM,
+                () -> new SecureRandom().nextLong());
+    }
+
+    public Clock clock() {
+        return connector.clock();
+    }
+}

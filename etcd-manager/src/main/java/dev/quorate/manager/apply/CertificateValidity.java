@@ -1,0 +1,118 @@
+package dev.quorate.manager.apply;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Text;
+import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.CertificateStatus.Kind;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.EndpointView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Finds the certificates that break a cluster's connections because they have expired or are not
+/// yet valid. Commands and the daemon share this check.
+public final class CertificateValidity {
+    private CertificateValidity() {}
+
+    /// Returns the remedy for a CA that is outside its validity.
+    public static String caRemedy(String cluster) {
+        return "timedatectl  # check this machine's clock, and correct it if it is wrong\nquorate certs rotate-ca start -c %s  # if the clock is correct; the data is kept"
+                .formatted(cluster);
+    }
+
+    /// Reads the certificates of a managed cluster, or the client certificate of an external one.
+    public static List<Usable> read(ClusterSpec spec, ClusterPki pki, Instant now)
+            throws IOException {
+        if (spec.can(Capability.ISSUE_CERTIFICATES)) {
+            return CertificateStatus.withoutKeys(pki, now);
+        }
+        var client = spec.requireExternal().client();
+        return client.isEmpty()
+                ? List.of()
+                : CertificateStatus.ofExternal(client.get().certFile(), now).stream().toList();
+    }
+
+    /// Returns the first invalid certificate on disk, or else one that a member served.
+    ///
+    /// Members on unreachable hosts are ignored. `certs renew` skips them, so they would block
+    /// their own replacement.
+    public static Optional<Refuse> check(
+            ClusterSpec spec, List<Usable> certificates, ClusterView view, Instant now) {
+        var hosts =
+                view.hosts().stream()
+                        .filter(at -> at.identity().filter(DataOwner::ours).isPresent())
+                        .toList();
+        var members = hosts.stream().map(at -> at.identity().orElseThrow().member()).toList();
+        var renew =
+                !spec.can(Capability.ISSUE_CERTIFICATES)
+                        ? spec.requireExternal()
+                                        .refreshCommand(spec.name())
+                                        .map(command -> command + "\n")
+                                        .orElse("")
+                                + "check this machine's clock; if it is correct, renew the"
+                                + " certificate with the tool that issued it"
+                        : "quorate certs renew -c %s  # if this machine's clock is correct"
+                                .formatted(spec.name());
+        for (var certificate : certificates) {
+            var needed =
+                    switch (certificate.kind()) {
+                        case CA -> true;
+                        case PEER, SERVER -> members.contains(certificate.owner());
+                        case CLIENT -> certificate.owner().equals(ClusterPki.OWN_CLIENT);
+                    };
+            var invalid = certificate.invalidAt(now);
+            if (needed && invalid.isPresent()) {
+                var label =
+                        spec.external()
+                                .flatMap(ExternalSpec::client)
+                                .map(client -> "the client certificate " + client.certFile())
+                                .orElse(certificate.label());
+                var problem =
+                        "TLS connections fail: %s %s (the time is now %s)"
+                                .formatted(label, invalid.get(), Text.time(now));
+                return Optional.of(
+                        certificate.kind() == Kind.CA
+                                ? new Refuse(ErrorCode.CERT_EXPIRED, problem, caRemedy(spec.name()))
+                                : new Refuse(ErrorCode.CERT_EXPIRED, problem, renew));
+            }
+        }
+        for (var host : hosts) {
+            // A local member reads its certificate from the state for every handshake, and a state
+            // that was restored from a copy lacks the newer members.
+            var member = host.identity().orElseThrow().member();
+            if (host.spec().local()
+                    && host.probe() instanceof NoResponse(var reason, var _)
+                    && reason.contains("TLS failed")
+                    && certificates.stream()
+                            .noneMatch(each ->
+                                    each.kind() == Kind.SERVER && each.owner().equals(member))) {
+                return Optional.of(
+                        new Refuse(
+                                ErrorCode.FILE_NOT_FOUND,
+                                "TLS connections fail: the state has no certificate for " + member,
+                                "quorate certs renew -c " + spec.name()));
+            }
+        }
+        return Stream.concat(
+                        hosts.stream().map(HostView::probe),
+                        view.endpoints().stream().map(EndpointView::probe))
+                .map(probe -> probe instanceof NoResponse(var reason, var _) ? reason : "")
+                .filter(reason -> reason.contains(EtcdException.INVALID_CERTIFICATE))
+                .findFirst()
+                .map(reason -> new Refuse(ErrorCode.CERT_EXPIRED, reason, renew));
+    }
+}

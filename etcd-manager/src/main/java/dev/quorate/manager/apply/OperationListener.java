@@ -1,0 +1,35 @@
+package dev.quorate.manager.apply;
+
+import dev.quorate.manager.plan.model.Decision.Proceed;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/// Receives an operation's progress.
+public interface OperationListener {
+    void began(Proceed step);
+
+    void ended(Proceed step, String result, Duration took);
+
+    /// Reports a wait. Called again when the reason changes.
+    void waiting(String reason);
+
+    /// Reports a run of the `endpointsChanged` hook.
+    ///
+    /// @param problem empty if the hook succeeded
+    default void hookRan(List<String> endpoints, Optional<String> problem) {}
+
+    static OperationListener none() {
+        return new OperationListener() {
+            @Override
+            public void began(Proceed step) {}
+
+            @Override
+            public void ended(Proceed step, String result, Duration took) {}
+
+            @Override
+            public void waiting(String reason) {}
+        };
+    }
+}

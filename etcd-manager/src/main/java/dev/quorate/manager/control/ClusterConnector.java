@@ -1,0 +1,48 @@
+package dev.quorate.manager.control;
+
+import dev.quorate.Clock;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
+import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.host.Hosts;
+import dev.quorate.manager.host.RoutedHosts;
+import dev.quorate.manager.host.local.LocalHost;
+import dev.quorate.manager.host.ssh.SshHost;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.time.InstantSource;
+
+/// Opens clusters. Every connection of a [Cluster] to its members and hosts comes from here, so a
+/// simulation replaces them all in one place.
+public record ClusterConnector(EtcdPort etcd, HostsPort hosts, FanOut fanOut, Clock clock) {
+    private static final int PROBES_MAX = 64;
+
+    /// Creates an etcd client without contacting any member.
+    public interface EtcdPort {
+        Etcd connect(ClientCredentials credentials);
+    }
+
+    /// Creates the access to a cluster's hosts without contacting any of them.
+    public interface HostsPort {
+        Hosts connect(SshHost.Owner owner);
+    }
+
+    /// Returns the connector that uses gRPC, local processes and SSH.
+    public static ClusterConnector system(InstantSource clock) {
+        return new ClusterConnector(
+                credentials -> new GrpcEtcd(credentials),
+                owner ->
+                        new RoutedHosts(
+                                new LocalHost(owner.stateRoot(), clock), new SshHost(owner)),
+                FanOut.threads(PROBES_MAX),
+                Clock.of(clock));
+    }
+
+    /// Opens a cluster without contacting its members. The caller closes it.
+    public Cluster open(ManagerState managerState, StoredClusterState state) throws IOException {
+        return new Cluster(managerState, state, this);
+    }
+}

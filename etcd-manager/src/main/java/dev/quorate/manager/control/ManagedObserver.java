@@ -1,0 +1,86 @@
+package dev.quorate.manager.control;
+
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.apply.OperationListener;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.Probes;
+import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.state.LockManager;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/// Observes a cluster through its hosts and its members.
+record ManagedObserver(ClusterContext context, StoredClusterState state)
+        implements ClusterObserver {
+    @Override
+    public ClusterView observe(
+            ClusterSpec spec, Duration deadline, Duration retry, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
+        ManagedSpec managed = spec.requireManaged();
+        ClusterView view = context.observe(managed, deadline, retry, purpose);
+        if (state.writable() && ManagedTarget.catchUp(context, managed, view)) {
+            return context.observe(managed, deadline, retry, purpose);
+        }
+        return view;
+    }
+
+    @Override
+    public List<Endpoint> endpoints() throws IOException, InterruptedException {
+        return observe(Observer.Purpose.STATUS).hosts().stream()
+                .filter(HostView::hasCurrentEndpoint)
+                .map(host -> Observer.endpoint(host.spec()))
+                .toList();
+    }
+
+    @Override
+    public KnownMembers knownMembers() {
+        return KnownMembers.NONE;
+    }
+
+    @Override
+    public OperationReport defragment(
+            Cluster.Request request, LockManager.HeldLock lock, OperationListener listener)
+            throws IOException, InterruptedException {
+        return context.defragment(request, lock, listener);
+    }
+
+    /// Refuses at once if a certificate is outside its validity, because waiting for the members
+    /// would not help. Starting and stopping processes needs no TLS.
+    @Override
+    public PlanPreview preview(Intent intent, ClusterSpec spec, ClusterPki pki)
+            throws IOException, InterruptedException {
+        var now = context.clock().instant();
+        ManagedSpec wanted = spec.requireManaged();
+
+        var seen = state.appliedIndexes();
+        var observer = context.observer(intent, wanted, Probes.BRIEF);
+        var view =
+                ClusterContext.withVersion(
+                        intent,
+                        observer,
+                        observer.observe(wanted, context.owner(), ProbeTimeout.NORMAL));
+        if (state.writable() && ManagedTarget.catchUp(context, wanted, view)) {
+            return preview(intent, wanted, pki);
+        }
+        var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
+        var steps =
+                intent instanceof Intent.Start ? preview.steps() : preview.steps().subList(0, 0);
+        return CertificateValidity.check(
+                        wanted, CertificateValidity.read(wanted, pki, now), view, now)
+                .filter(_ -> !(intent instanceof Intent.Stop || intent instanceof Intent.Destroy))
+                .filter(_ -> !(intent instanceof Intent.RotateCa rotate && rotate.outage()))
+                .map(refusal -> new PlanPreview(steps, refusal))
+                .orElse(preview);
+    }
+}

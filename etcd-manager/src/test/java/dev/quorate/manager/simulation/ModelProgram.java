@@ -1,0 +1,108 @@
+package dev.quorate.manager.simulation;
+
+import dev.quorate.Clock;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.host.Hosts;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.LockManager;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/// One process of the manager in a [ModelSite], and its ports.
+public final class ModelProgram {
+    private final World world;
+    private final SimulatedProcess process;
+    private volatile @Nullable Thread main;
+
+    /// The code of a process.
+    public interface Body {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /// Writes the files of a member.
+    public interface DataWriter {
+        void write(HostSpec host, Optional<String> quarantined, Path target) throws IOException;
+    }
+
+    ModelProgram(World world, String name) {
+        this.world = world;
+        this.process = new SimulatedProcess(world, name);
+    }
+
+    public void start(Body body) {
+        process.start(() -> {
+            main = Thread.currentThread();
+            try {
+                body.run();
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        });
+    }
+
+    public void kill() {
+        process.kill();
+    }
+
+    public void freeze(Duration lasting) {
+        process.freeze(lasting);
+    }
+
+    public boolean exited() {
+        return process.dead();
+    }
+
+    /// @param action runs before each side effect, and may kill the process
+    public void atCrashPoint(Runnable action) {
+        process.atCrashPoint(action);
+    }
+
+    /// Announces a side effect. Those of helper threads are not counted, because their order
+    /// varies.
+    public void beforeEffect() {
+        if (Thread.currentThread().equals(main)) {
+            process.crashPoint();
+        }
+        requireAlive();
+    }
+
+    public void requireAlive() {
+        if (process.dead()) {
+            throw new Killed();
+        }
+    }
+
+    public Etcd etcd() {
+        return new ModelEtcd(world, process);
+    }
+
+    public Hosts hosts(DataWriter files) {
+        return new ModelHosts(world, process) {
+            @Override
+            public void copyData(HostSpec host, Optional<String> quarantined, Path target)
+                    throws IOException {
+                var _ = inspect(host);
+                files.write(host, quarantined, target);
+            }
+        };
+    }
+
+    public FanOut fanOut() {
+        return process;
+    }
+
+    public LockManager locks() {
+        return new ModelLocks(world, process, world.stateDirectory());
+    }
+
+    public Clock clock() {
+        return new ModelClock(world, process);
+    }
+}

@@ -1,0 +1,241 @@
+package dev.quorate.manager.simulation;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.simulation.Entry.Change;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.IntConsumer;
+
+/// The hosts, the network and etcd of the cluster simulation, for tests that run the real services.
+/// Hosts are numbered from 1, in the order of the spec.
+public final class ModelSite implements AutoCloseable {
+    private final World world;
+
+    public ModelSite(long seed, ManagedSpec spec) {
+        world =
+                new World(
+                        new Scenario(
+                                seed,
+                                spec,
+                                false,
+                                0,
+                                20_000,
+                                1,
+                                Duration.ofDays(1),
+                                false,
+                                Duration.ZERO,
+                                List.of()),
+                        false);
+        world.invariants().allowServices();
+        world.startHeartbeats();
+    }
+
+    /// Returns binaries that exist only by name.
+    public static EtcdBinaries binaries(EtcdVersion version) {
+        return Simulation.standIns(version);
+    }
+
+    public ModelProgram newProgram(String name) {
+        return new ModelProgram(world, name);
+    }
+
+    public Instant now() {
+        return world.wall();
+    }
+
+    /// Lets the processes and Raft run.
+    public void pass(Duration time) {
+        world.timeline().runUntil(world.now() + time.toNanos());
+    }
+
+    public void every(Duration interval, Runnable action) {
+        world.timeline()
+                .backgroundAfter(
+                        interval,
+                        () -> {
+                            action.run();
+                            every(interval, action);
+                        });
+    }
+
+    private Machine at(int host) {
+        return world.machines().get(host - 1);
+    }
+
+    public int hostOf(Endpoint endpoint) {
+        return world.machineAt(endpoint).index() + 1;
+    }
+
+    public int hostOf(HostSpec host) {
+        return world.machine(host).index() + 1;
+    }
+
+    public boolean runs(int host) {
+        return at(host).process().isPresent();
+    }
+
+    /// Returns whether the manager gets a timely response from a host's member.
+    public boolean answers(int host) {
+        return at(host).answers()
+                && at(host).process().orElseThrow().responds()
+                && world.network().clientOpen(host - 1);
+    }
+
+    /// Returns whether a host's member serves linearizable reads.
+    public boolean serves(int host) {
+        world.raft().settle();
+        return at(host).process().filter(world.raft()::serves).isPresent();
+    }
+
+    /// Returns the revision of a write, if it was acknowledged.
+    public OptionalLong write(int host, int id) {
+        if (!serves(host)) {
+            return OptionalLong.empty();
+        }
+        Member member = at(host).process().orElseThrow();
+        Member leader = world.raft().leaderOf(member).orElseThrow();
+        return world.raft().propose(member, new Change.Write(id, 1))
+                ? OptionalLong.of(leader.data().revision())
+                : OptionalLong.empty();
+    }
+
+    public void compact(int host) {
+        Member member = at(host).process().orElseThrow();
+        var _ = world.raft().propose(member, new Change.Compact(member.data().revision()));
+    }
+
+    /// Returns what a host's member has applied.
+    public Optional<MemberImage> applied(int host) {
+        return at(host).data().map(data -> image(data, data.committed()));
+    }
+
+    /// Returns what the whole log of a member leads to.
+    ///
+    /// @param quarantined the name of a quarantine directory to read instead
+    public Optional<MemberImage> logged(int host, Optional<String> quarantined) {
+        return quarantined
+                .map(name -> at(host).quarantined().get(Integer.parseInt(name)).data())
+                .orElse(at(host).data())
+                .map(data -> image(data, data.size()));
+    }
+
+    private MemberImage image(DataDir data, int entries) {
+        Entry last = entries == 0 ? new Entry(0, 0, new Change.Noop()) : data.entry(entries);
+        return new MemberImage(
+                data.clusterId(),
+                data.memberId(),
+                last.term(),
+                last.index(),
+                data.config().peers().stream().map(Peer::id).toList(),
+                world.versions().minor(),
+                data.keyspace(entries));
+    }
+
+    /// Models `etcdutl snapshot restore`.
+    ///
+    /// @param directory the path with which the data is later installed
+    public void prepare(
+            Path directory,
+            String member,
+            List<PlanStep.Peer> peers,
+            String incarnation,
+            Keyspace keys) {
+        String own =
+                peers.stream()
+                        .filter(peer -> peer.member().equals(member))
+                        .findFirst()
+                        .orElseThrow()
+                        .peerUrl();
+        var data =
+                DataDir.empty(EtcdStartup.idOf(own + incarnation), EtcdStartup.idOf(incarnation));
+        for (PlanStep.Peer peer : peers) {
+            data.append(
+                    1,
+                    new Change.Add(
+                            new Peer(
+                                    EtcdStartup.idOf(peer.peerUrl() + incarnation),
+                                    peer.member(),
+                                    peer.peerUrl(),
+                                    "",
+                                    false,
+                                    "restore")));
+            data.commitNext();
+        }
+        data.append(1, new Change.Restored(keys));
+        data.commitNext();
+        data.raiseTerm(1);
+        world.prepared().put(directory, data);
+    }
+
+    public void kill(int host) {
+        at(host).kill();
+    }
+
+    /// @param whole whether the identity record and the quarantined data are lost too
+    public void wipe(int host, boolean whole) {
+        if (whole) {
+            at(host).reinstall();
+        } else {
+            at(host).wipe(false);
+        }
+    }
+
+    /// Cuts the power of a host, and returns the action that boots it.
+    public Runnable powerOff(int host) {
+        at(host).goDown();
+        return at(host)::comeUp;
+    }
+
+    /// Fills the disk of a host, and returns the action that frees it.
+    public Runnable fillDisk(int host) {
+        at(host).fillDisk();
+        return at(host)::freeDisk;
+    }
+
+    /// Makes the manager's requests to a member time out, and returns the action that ends that.
+    public Runnable cutFromManager(int host) {
+        world.network().cutClient(host - 1, 1);
+        return () -> world.network().cutClient(host - 1, -1);
+    }
+
+    /// Separates a member from its peers, and returns the action that reconnects it.
+    public Runnable cutFromPeers(int host) {
+        IntConsumer cut =
+                by -> {
+                    for (Machine other : world.machines()) {
+                        world.network().cutPeers(host - 1, other.index(), by);
+                        world.network().cutPeers(other.index(), host - 1, by);
+                    }
+                    world.markActive();
+                };
+        cut.accept(1);
+        return () -> cut.accept(-1);
+    }
+
+    /// Takes an image of every running member, and returns the action that boots them from it.
+    public Runnable takeDiskImages() {
+        List<Machine> running =
+                world.machines().stream().filter(at -> at.process().isPresent()).toList();
+        running.forEach(Machine::copyData);
+        return () -> {
+            running.forEach(Machine::kill);
+            running.forEach(at -> at.place(at.copy().orElseThrow()));
+            running.forEach(Machine::restart);
+        };
+    }
+
+    @Override
+    public void close() {
+        world.timeline().close();
+    }
+}

@@ -1,0 +1,193 @@
+package dev.quorate.tests.simulation;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.EtcdException.Kind;
+import dev.quorate.manager.etcd.MemberHash;
+import dev.quorate.manager.etcd.WatchClient;
+import dev.quorate.manager.etcd.WatchStream;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
+import dev.quorate.manager.simulation.ForwardingEtcd;
+import dev.quorate.manager.simulation.Keyspace;
+import dev.quorate.manager.simulation.MemberImage;
+import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/// Adds the calls that read data to the model's etcd client. They take no time, because helper
+/// threads make some of them.
+final class DataClient extends ForwardingEtcd implements WatchClient {
+    private final Deployment deployment;
+    private final ModelSite site;
+    private final ModelPorts ports;
+    private final ClientCredentials credentials;
+
+    DataClient(Deployment deployment, ModelPorts ports, ClientCredentials credentials) {
+        super(ports.program.etcd());
+        this.deployment = deployment;
+        this.site = deployment.site;
+        this.ports = ports;
+        this.credentials = credentials;
+    }
+
+    /// A running member that does not answer causes a timeout, and not a refused connection.
+    @Override
+    public EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
+        EndpointProbe probe = super.probe(endpoint, deadline);
+        if (probe.status().isEmpty() && site.runs(site.hostOf(endpoint))) {
+            return new EndpointProbe(
+                    Optional.empty(), false, false, List.of(), "timed out", Kind.DEADLINE);
+        }
+        return probe;
+    }
+
+    private MemberImage member(Endpoint endpoint) throws EtcdException {
+        ports.program.requireAlive();
+        int host = site.hostOf(endpoint);
+        if (!site.answers(host)) {
+            throw new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer");
+        }
+        if (deployment.authEnabled && !isRoot()) {
+            throw new EtcdException(Kind.DENIED, "etcdserver: permission denied");
+        }
+        return site.applied(host).orElseThrow();
+    }
+
+    private boolean isRoot() {
+        if (credentials.client().isEmpty()) {
+            return false;
+        }
+        try (var pem = Files.newInputStream(credentials.client().get().certFile())) {
+            var certificate =
+                    (X509Certificate)
+                            CertificateFactory.getInstance("X.509").generateCertificate(pem);
+            return certificate.getSubjectX500Principal().getName().contains("CN=root");
+        } catch (IOException | CertificateException unreadable) {
+            throw new IllegalStateException(unreadable);
+        }
+    }
+
+    private MemberImage withQuorum(Endpoint endpoint) throws EtcdException {
+        if (!site.serves(site.hostOf(endpoint))) {
+            throw new EtcdException(Kind.UNREACHABLE, endpoint + " has no leader");
+        }
+        return member(endpoint);
+    }
+
+    @Override
+    public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
+            throws EtcdException {
+        MemberImage member = member(endpoint);
+        long at = revision == 0 ? member.keys().revision() : revision;
+        if (!readable(endpoint, at, deadline)) {
+            throw new EtcdException(Kind.OUT_OF_RANGE, "revision " + at);
+        }
+        return new MemberHash(
+                new MemberId(member.memberId()),
+                at,
+                member.keys().compactRevision(),
+                MemberFiles.hash(member.keys(), at));
+    }
+
+    @Override
+    public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
+            throws EtcdException, IOException {
+        byte[] bytes = MemberFiles.database(member(endpoint)).array();
+        sink.write(bytes);
+        return bytes.length;
+    }
+
+    @Override
+    public long countKeys(List<Endpoint> members, long revision, Duration deadline)
+            throws EtcdException {
+        return member(members.getFirst()).keys().writes().headMap(revision, true).size();
+    }
+
+    @Override
+    public WatchClient newWatchClient() {
+        return this;
+    }
+
+    @Override
+    public WatchStream watch(Endpoint endpoint, long startRevision, Duration deadline)
+            throws EtcdException {
+        long memberId = withQuorum(endpoint).memberId();
+        return new WatchStream() {
+            private long next = startRevision;
+
+            @Override
+            public Optional<WatchStream.Message> next(Duration wait)
+                    throws EtcdException, InterruptedException {
+                ports.idle();
+                MemberImage member = withQuorum(endpoint);
+                Keyspace keys = member.keys();
+                if (member.memberId() != memberId) {
+                    throw new EtcdException(Kind.UNREACHABLE, "connection closed");
+                }
+                if (next < keys.compactRevision()) {
+                    return Optional.of(
+                            new WatchStream.Message.Canceled(keys.compactRevision(), "compacted"));
+                }
+                List<WatchStream.Change> changes =
+                        keys.writes().tailMap(next, true).entrySet().stream()
+                                .map(write ->
+                                        new WatchStream.Change(
+                                                false,
+                                                write.getKey(),
+                                                0,
+                                                MemberFiles.keyValue(
+                                                        write.getKey(), write.getValue())))
+                                .toList();
+                if (changes.isEmpty()) {
+                    return Optional.empty();
+                }
+                next = keys.revision() + 1;
+                return Optional.of(new WatchStream.Message.Changed(changes, false));
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public WatchClient.StoreRevision revision(Endpoint endpoint, Duration deadline)
+            throws EtcdException {
+        MemberImage member = withQuorum(endpoint);
+        return new WatchClient.StoreRevision(member.clusterId(), member.keys().revision());
+    }
+
+    @Override
+    public boolean readable(Endpoint endpoint, long revision, Duration deadline)
+            throws EtcdException {
+        Keyspace keys = member(endpoint).keys();
+        return keys.compactRevision() <= revision && revision <= keys.revision();
+    }
+
+    @Override
+    public OptionalLong grantedSeconds(Endpoint endpoint, long lease, Duration deadline) {
+        return OptionalLong.empty();
+    }
+
+    @Override
+    public Set<Long> leases(Endpoint endpoint, Duration deadline) {
+        return Set.of();
+    }
+
+    @Override
+    public WatchClient.AuthState auth(Endpoint endpoint, Duration deadline) {
+        return new WatchClient.AuthState(false, 1);
+    }
+}

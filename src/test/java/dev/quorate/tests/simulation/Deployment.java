@@ -1,0 +1,159 @@
+package dev.quorate.tests.simulation;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.tests.fixture.Directories;
+import dev.quorate.tests.gameday.Application;
+import dev.quorate.tests.gameday.GameDay;
+import dev.quorate.tests.gameday.Scenario;
+import dev.quorate.tests.gameday.Site;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+
+/// Five model hosts, a manager with a real state directory, a real backup store and a client.
+final class Deployment implements Site, AutoCloseable {
+    static final String CLUSTER = "prod";
+
+    /// Restores check for several hundred MiB, although the model's files are tiny.
+    private static final long MEMORY_BYTES_MIN = 4L << 30;
+
+    final Path root;
+    final ModelSite site;
+    final SplittableRandom random;
+    final ModelManager manager = new ModelManager(this);
+    final ModelApplication application = new ModelApplication(this);
+
+    private boolean wiped;
+
+    boolean authEnabled;
+    boolean starved;
+    boolean restoreToolLosesKey;
+    Damage copiedData = (_, _) -> {};
+
+    /// Changes the files that were copied from a host.
+    interface Damage {
+        void damage(String host, Path member) throws IOException;
+    }
+
+    Deployment(long seed) throws IOException {
+        Path memory = Path.of("/dev/shm");
+        boolean fits =
+                Files.isWritable(memory) && memory.toFile().getUsableSpace() > MEMORY_BYTES_MIN;
+        root =
+                fits
+                        ? Files.createTempDirectory(memory, "quorate-model")
+                        : Files.createTempDirectory("quorate-model");
+        random = new SplittableRandom(seed);
+        site =
+                new ModelSite(
+                        seed,
+                        new SpecReader(store())
+                                .readStored("spec", spec())
+                                .orThrow()
+                                .requireManaged());
+    }
+
+    /// Creates the cluster, takes its first backup, and starts the client.
+    GameDay create(Scenario scenario) throws Exception {
+        return new GameDay(scenario, this, manager, root);
+    }
+
+    Path home() {
+        return root.resolve("home");
+    }
+
+    Path store() {
+        return root.resolve("store");
+    }
+
+    /// Unmounts the backup store, and returns the action that mounts it again.
+    Closeable unmountStore() throws IOException {
+        Path offline = Files.move(store(), root.resolve("unmounted"));
+        return () -> Files.move(offline, store());
+    }
+
+    /// Makes every request of the manager time out, and returns the action that ends that.
+    Closeable starveManager() {
+        starved = true;
+        List<Runnable> repairs = HOSTS.stream().map(site::cutFromManager).toList();
+        return () -> {
+            starved = false;
+            repairs.forEach(Runnable::run);
+        };
+    }
+
+    List<Integer> serving() {
+        return HOSTS.stream().filter(site::serves).toList();
+    }
+
+    void pass(int seconds) {
+        site.pass(Duration.ofSeconds(seconds));
+    }
+
+    /// The ports are never opened, and the data directories are never created.
+    @Override
+    public String spec() {
+        return new Site.Local(
+                        Path.of(System.getProperty("java.io.tmpdir"))
+                                .resolve(root.getFileName())
+                                .resolve("data"),
+                        IntStream.range(0, 2 * HOSTS.size()).mapToObj(i -> 2401 + i).toList())
+                .spec();
+    }
+
+    @Override
+    public Endpoint endpoint(int host) {
+        return new Endpoint("127.0.0.1", 2399 + 2 * host);
+    }
+
+    @Override
+    public boolean hasData(int host) {
+        return site.applied(host).isPresent();
+    }
+
+    @Override
+    public void wipe(int host, boolean whole) {
+        wiped = true;
+        site.wipe(host, whole);
+    }
+
+    boolean lostNoData() {
+        return !wiped;
+    }
+
+    @Override
+    public boolean lose(int host) {
+        wipe(host, true);
+        return false;
+    }
+
+    @Override
+    public Path cutPower(int host) throws IOException {
+        site.kill(host);
+        Path data = root.resolve("survivor");
+        MemberFiles.write(
+                site.logged(host, Optional.empty()).orElseThrow(), data.resolve("member"));
+        return data;
+    }
+
+    @Override
+    public Application connect(Path certificate) {
+        application.start();
+        return application;
+    }
+
+    @Override
+    public void close() throws IOException {
+        site.close();
+        Directories.delete(root);
+    }
+}

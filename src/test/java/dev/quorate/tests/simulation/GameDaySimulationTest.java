@@ -1,0 +1,157 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.simulation.TestTier;
+import dev.quorate.manager.simulation.Violation;
+import dev.quorate.tests.gameday.GameDay;
+import dev.quorate.tests.gameday.Scenario;
+
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Gatherers;
+import java.util.stream.LongStream;
+
+/// Plays the game days on the model. `-Dsimulation.gamedays=N` sets the number of seeds, and
+/// `-Dtests.seed=N` the first.
+@Tag("sampled")
+class GameDaySimulationTest {
+    /// Longer than status may take to notice that the cluster is not protected.
+    private static final int TROUBLE_SECONDS = 200;
+
+    /// What follows the recovery. It destroys no data, so it mainly tests what status says.
+    private enum Trouble {
+        STORE_UNMOUNTED,
+        DAEMON_KILLED,
+        MANAGER_STARVED,
+        MEMBER_PARTITIONED,
+        MEMBER_HIDDEN,
+        DISK_FULL,
+        ALL_KILLED,
+        AUTH_ENABLED
+    }
+
+    @Test
+    void printedCommandsRecoverTheClusterAndStatusTellsTheTruth() {
+        long first = TestTier.seed(1);
+        int count =
+                Integer.getInteger(
+                        "simulation.gamedays", TestTier.current().isThorough() ? 200 : 4);
+
+        List<String> failures =
+                LongStream.range(first, first + count)
+                        .boxed()
+                        .gather(
+                                Gatherers.mapConcurrent(
+                                        2 * Runtime.getRuntime().availableProcessors(),
+                                        GameDaySimulationTest::failureOf))
+                        .flatMap(Optional::stream)
+                        .toList();
+
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void regressionSeedsPass() {
+        for (long seed : List.of(5L, 10L, 16L, 17L, 24L, 26L, 56L, 132L, 184L)) {
+            assertThat(failureOf(seed)).isEmpty();
+        }
+    }
+
+    @Test
+    void startsNoProcess(@TempDir Path directory) throws IOException {
+        Path events = directory.resolve("events.jfr");
+        try (var recording = new Recording()) {
+            recording.enable("jdk.ProcessStart");
+            recording.start();
+            // The manager and all members are lost.
+            assertThat(failureOf(9)).isEmpty();
+            recording.dump(events);
+        }
+
+        assertThat(RecordingFile.readAllEvents(events)).isEmpty();
+    }
+
+    /// Returns the first lines of the failure, and saves its transcript.
+    static Optional<String> failureOf(long seed) {
+        // Every tenth seed begins with a power cut.
+        long number =
+                seed % Scenario.FIRST_POWER_CUT + (seed % 10 == 3 ? Scenario.FIRST_POWER_CUT : 0);
+        Scenario scenario = Scenario.of(number).withoutTls();
+        try (var deployment = new Deployment(seed)) {
+            try (GameDay day = deployment.create(scenario)) {
+                day.play();
+                addTrouble(deployment, day);
+                return Optional.empty();
+            } catch (Exception | AssertionError | Violation failed) {
+                var trace = new StringWriter();
+                failed.printStackTrace(new PrintWriter(trace));
+                Path file =
+                        Files.createDirectories(Path.of("target/gamedays")).resolve(seed + ".txt");
+                Files.writeString(
+                        file,
+                        "%s\n%s\n== FAILED\n%s"
+                                .formatted(scenario, deployment.manager.transcript(), trace));
+                return Optional.of(
+                        "%s; see %s, or replay with -Dtests.seed=%d -Dsimulation.gamedays=1"
+                                .formatted(
+                                        failed.toString().lines().findFirst().orElseThrow(),
+                                        file,
+                                        seed));
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private static void addTrouble(Deployment deployment, GameDay day) throws Exception {
+        Trouble trouble = Scenario.pick(deployment.random, List.of(Trouble.values()));
+        deployment.manager.log("== " + trouble);
+        try (var _ = begin(trouble, deployment)) {
+            deployment.pass(trouble == Trouble.STORE_UNMOUNTED ? TROUBLE_SECONDS : 5);
+            day.run(List.of("cluster", "status", Deployment.CLUSTER));
+        }
+        deployment.pass(15);
+        day.recover();
+    }
+
+    /// Returns the action that removes the cause.
+    private static Closeable begin(Trouble trouble, Deployment deployment) throws IOException {
+        int host = Scenario.pick(deployment.random, deployment.serving());
+        switch (trouble) {
+            case STORE_UNMOUNTED -> {
+                return deployment.unmountStore();
+            }
+            case MANAGER_STARVED -> {
+                return deployment.starveManager();
+            }
+            case MEMBER_PARTITIONED -> {
+                return deployment.site.cutFromPeers(host)::run;
+            }
+            case MEMBER_HIDDEN -> {
+                return deployment.site.cutFromManager(host)::run;
+            }
+            case DISK_FULL -> {
+                return deployment.site.fillDisk(host)::run;
+            }
+            case DAEMON_KILLED -> deployment.manager.killDaemon();
+            case ALL_KILLED -> deployment.serving().forEach(deployment.site::kill);
+            case AUTH_ENABLED -> deployment.authEnabled = true;
+        }
+        return () -> {};
+    }
+}

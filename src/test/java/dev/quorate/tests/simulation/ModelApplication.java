@@ -1,0 +1,109 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.tests.gameday.Application;
+import dev.quorate.tests.gameday.Site;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Writes to the model's members, to one after the other.
+final class ModelApplication extends Application {
+    private static final Duration WRITE_INTERVAL = Duration.ofMillis(700);
+    private static final int PROGRESS_SECONDS_MAX = 60;
+
+    private final Deployment deployment;
+    private final Map<String, Long> acknowledged = new HashMap<>();
+    private int writes;
+    private boolean stopped;
+
+    ModelApplication(Deployment deployment) {
+        this.deployment = deployment;
+    }
+
+    void start() {
+        deployment.site.every(
+                WRITE_INTERVAL,
+                () -> {
+                    List<Integer> serving = stopped ? List.of() : deployment.serving();
+                    if (!serving.isEmpty()) {
+                        put(serving.get(writes % serving.size()));
+                    }
+                });
+    }
+
+    private long put(int host) {
+        int id = writes++;
+        OptionalLong revision = deployment.site.write(host, id);
+        revision.ifPresent(at -> acknowledged.put(MemberFiles.key(id), at));
+        return revision.orElse(0);
+    }
+
+    @Override
+    public void awaitProgress() {
+        int before = acknowledged.size();
+        for (int second = 0; acknowledged.size() == before; second++) {
+            assertThat(second)
+                    .as("seconds without an acknowledged write")
+                    .isLessThan(PROGRESS_SECONDS_MAX);
+            deployment.pass(1);
+            writeWherePossible();
+        }
+    }
+
+    @Override
+    public void writeWherePossible() {
+        Site.HOSTS.forEach(this::put);
+    }
+
+    @Override
+    public long writeTo(List<Endpoint> hosts) {
+        return hosts.stream().mapToLong(host -> put(deployment.site.hostOf(host))).max().orElse(0);
+    }
+
+    /// The model has no values of other sizes.
+    @Override
+    public void write(byte[] value) {
+        writeWherePossible();
+    }
+
+    @Override
+    public void compact() {
+        deployment.site.compact(deployment.serving().getFirst());
+    }
+
+    @Override
+    public Map<String, Long> acknowledged() {
+        return Map.copyOf(acknowledged);
+    }
+
+    @Override
+    public Map<String, Long> present() {
+        return on(deployment.serving().getFirst());
+    }
+
+    /// Returns the revision of each key that a host has in place.
+    Map<String, Long> on(int host) {
+        var keys = new HashMap<String, Long>();
+        deployment
+                .site
+                .logged(host, Optional.empty())
+                .ifPresent(member ->
+                        member.keys()
+                                .writes()
+                                .forEach(
+                                        (revision, id) -> keys.put(MemberFiles.key(id), revision)));
+        return keys;
+    }
+
+    @Override
+    public void close() {
+        stopped = true;
+    }
+}

@@ -1,0 +1,182 @@
+package dev.quorate.tests.simulation;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.automation.ArchivingService;
+import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.wiring.Ports;
+import dev.quorate.app.wiring.Services;
+import dev.quorate.backup.archiver.ChangeListener;
+import dev.quorate.backup.archiver.SteppedArchiver;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.schedule.JobType;
+import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.simulation.ModelProgram;
+import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Stands in for the daemon's threads and timers. All work is done by the real [AutomationService].
+final class ModelDaemon {
+    private static final Duration RETRY = Duration.ofSeconds(2);
+    private static final Duration TASK_INTERVAL = Duration.ofSeconds(10);
+
+    private final Deployment deployment;
+    private final List<ModelProgram> threads = new ArrayList<>();
+
+    private interface Loop {
+        void once(ModelPorts ports, AutomationService automation, StoredClusterState state)
+                throws IOException, InterruptedException;
+    }
+
+    private static final class Supervisor implements ClusterReconciler.Supervisor {
+        @Override
+        public void check() {}
+
+        @Override
+        public boolean stopping() {
+            return false;
+        }
+
+        @Override
+        public int clusters() {
+            return 1;
+        }
+    }
+
+    ModelDaemon(Deployment deployment) {
+        this.deployment = deployment;
+        start("daemon-repair", ModelDaemon::reconcile);
+        start("daemon-archive", ModelDaemon::archive);
+        start("daemon-tasks", ModelDaemon::runTasks);
+    }
+
+    private void start(String name, Loop loop) {
+        var model = new ModelPorts(deployment, name);
+        boolean first = threads.isEmpty();
+        threads.add(model.program);
+        model.program.start(() -> {
+            Ports ports = model.ports();
+            var services =
+                    new Services(Map.of("QUORATE_HOME", deployment.home().toString()), ports);
+            ManagerState state = services.clusters().managerState();
+            if (first) {
+                var _ = state.daemonLocks().takeYielding(Role.LEADER, "daemon run", "daemon");
+            }
+            var automation =
+                    new AutomationService(
+                            state,
+                            _ -> new Supervisor(),
+                            services.jobs(ModelSite::binaries, AgeIdentities.NONE),
+                            ports.connector(),
+                            ports.stores());
+            while (true) {
+                try {
+                    loop.once(model, automation, state.clusterDirectory(Deployment.CLUSTER));
+                } catch (OperatorException | IOException _) {
+                    // The daemon logs the error and tries again.
+                }
+                ports.clock().pause(RETRY);
+            }
+        });
+    }
+
+    private static void reconcile(
+            ModelPorts ports, AutomationService automation, StoredClusterState state)
+            throws IOException, InterruptedException {
+        try (var session =
+                automation.reconcile(state, new Supervisor().listener(), ModelSite::binaries)) {
+            while (true) {
+                try {
+                    ports.program.clock().pause(session.reconcile());
+                } catch (OperatorException failed) {
+                    session.recordFailure(failed);
+                    ports.program.clock().pause(RETRY);
+                }
+            }
+        }
+    }
+
+    private static void runTasks(
+            ModelPorts ports, AutomationService automation, StoredClusterState state)
+            throws IOException, InterruptedException {
+        ports.program.clock().pause(TASK_INTERVAL);
+        automation.updateEscrow(state);
+        automation.checkInventory(state);
+        ActiveConditions.write(
+                state, automation.probeStore(state).condition(state.name()).stream().toList());
+        if (automation.jobs().schedule(state, JobType.SNAPSHOT).isPresent()) {
+            try (var cluster = automation.open(state)) {
+                automation.jobs().runIfDue(cluster, JobType.SNAPSHOT);
+            }
+        }
+    }
+
+    private static void archive(
+            ModelPorts ports, AutomationService automation, StoredClusterState state)
+            throws IOException, InterruptedException {
+        var archiving = new ArchivingService(automation, state, () -> false);
+        try (var cluster = automation.open(state)) {
+            List<StateStamp> stamp = state.stamp();
+            var flush = cluster.spec().backup().archive();
+            if (cluster.record().state() != ClusterRecord.State.ACTIVE || flush.isEmpty()) {
+                archiving.uploadBacklog(cluster);
+                return;
+            }
+            try (var session = archiving.open(cluster, flush.get(), ChangeListener.NONE)) {
+                var archiver = new SteppedArchiver(session.archiver());
+                var scanned = new AtomicBoolean();
+                ports.whileIdle =
+                        () -> {
+                            if (!stamp.equals(state.stamp())) {
+                                archiver.stop();
+                            }
+                            uploadAndPoll(archiver);
+                            ArchiverStatus status = archiver.status();
+                            if (status.state() == ArchiverStatus.State.STREAMING
+                                    && !scanned.getAndSet(true)) {
+                                archiving.scanRepository(cluster);
+                            }
+                            archiving.writeHeartbeat(status, status.problem().orElse(""));
+                        };
+                archiver.archive();
+            }
+        } catch (OperatorException failed) {
+            archiving.recordFailure(failed.problem());
+        }
+    }
+
+    private static void uploadAndPoll(SteppedArchiver archiver) throws InterruptedException {
+        boolean storeWorks = true;
+        while (storeWorks && archiver.status().spooledSegments() > 0) {
+            storeWorks = archiver.publish();
+        }
+        try {
+            archiver.poll();
+            archiver.takePendingSnapshot();
+        } catch (EtcdException | IOException | UncheckedIOException | OperatorException _) {
+            // The archiver's threads try again too.
+        }
+    }
+
+    void freeze(Duration lasting) {
+        threads.forEach(thread -> thread.freeze(lasting));
+    }
+
+    void kill() {
+        threads.forEach(ModelProgram::kill);
+    }
+}

@@ -1,0 +1,149 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.simulation.ModelProgram;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.gameday.Manager;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+
+/// Runs the real command line on the model's ports, and compares each status with the [Truth].
+final class ModelManager extends Manager {
+    /// A step has two lines in the journal, and about three other side effects.
+    private static final double EFFECTS_PER_LINE = 2.5;
+
+    private static final Duration COMMAND_MAX = Duration.ofHours(1);
+
+    private final Deployment deployment;
+    private Optional<ModelDaemon> daemon = Optional.empty();
+    private Optional<Instant> began = Optional.empty();
+    private Optional<Mishap> mishap = Optional.empty();
+    private int mishapAt;
+    private int effects;
+
+    /// Something that happens in the middle of a command.
+    interface Mishap {
+        void strike(ModelProgram command) throws IOException;
+    }
+
+    ModelManager(Deployment deployment) {
+        this.deployment = deployment;
+    }
+
+    /// Plans a mishap before a side effect of the next command, counted from 1.
+    void plan(int effect, Mishap next) {
+        mishapAt = effect;
+        mishap = Optional.of(next);
+    }
+
+    /// Returns the number of side effects that the last command has reached.
+    int effects() {
+        return effects;
+    }
+
+    Optional<ModelDaemon> daemon() {
+        return daemon;
+    }
+
+    @Override
+    protected Path stateRoot() {
+        return deployment.home();
+    }
+
+    @Override
+    protected Duration elapsed() {
+        began = began.or(() -> Optional.of(deployment.site.now()));
+        return Duration.between(began.orElseThrow(), deployment.site.now());
+    }
+
+    @Override
+    protected CommandRun execute(List<String> command) {
+        var model = new ModelPorts(deployment, "command");
+        var result = new AtomicReference<CommandRun>();
+        var truths = new ArrayList<Truth>();
+        boolean status = command.subList(0, 2).equals(List.of("cluster", "status"));
+        effects = 0;
+        model.program.atCrashPoint(() -> beforeEffect(model.program));
+        model.program.start(() -> {
+            if (status) {
+                truths.add(Truth.of(deployment));
+            }
+            var cli =
+                    new InProcessCli(
+                            stateRoot(),
+                            model.program.clock(),
+                            Map.of("QUORATE_FIRST_PORT", "2501"));
+            result.set(
+                    cli.confirming(
+                            _ -> model.ports(),
+                            Deployment.CLUSTER,
+                            command.toArray(String[]::new)));
+            if (status) {
+                truths.add(Truth.of(deployment));
+            }
+        });
+        Instant limit = deployment.site.now().plus(COMMAND_MAX);
+        while (!model.program.exited()) {
+            assertThat(deployment.site.now()).as("the end of %s", command).isBefore(limit);
+            deployment.pass(1);
+        }
+        mishap = Optional.empty();
+        CommandRun run = Objects.requireNonNull(result.get());
+        if (run.err().contains("The command may have made changes")
+                || (status && !truths.stream().anyMatch(truth -> truth.allows(run)))) {
+            throw new AssertionError("false report; the truth is %s\n%s".formatted(truths, run));
+        }
+        if (run.out().contains("\nOperation ")) {
+            // An operator who sees the daemon at work waits before the next check.
+            deployment.pass(3);
+        }
+        return run;
+    }
+
+    private void beforeEffect(ModelProgram command) {
+        try {
+            if (++effects == mishapAt && mishap.isPresent()) {
+                mishap.get().strike(command);
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    @Override
+    protected CommandRun kill(List<String> command, int lines) {
+        plan((int) (lines * EFFECTS_PER_LINE) + deployment.random.nextInt(3), ModelProgram::kill);
+        log("the next command is killed before side effect " + mishapAt);
+        return logged(execute(command));
+    }
+
+    @Override
+    protected void startDaemon() {
+        if (daemon.isEmpty()) {
+            daemon = Optional.of(new ModelDaemon(deployment));
+        }
+        deployment.pass(5);
+    }
+
+    @Override
+    protected void killDaemon() {
+        if (daemon.isPresent()) {
+            daemon.get().kill();
+            daemon = Optional.empty();
+            // Its threads close their files when they wake up.
+            deployment.pass(3);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package dev.quorate.tests.simulation;
+
+import dev.quorate.Clock;
+import dev.quorate.Deadline;
+import dev.quorate.app.EtcdInstaller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.wiring.Ports;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ForwardingStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
+import dev.quorate.backup.store.PutResult;
+import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.release.Platform;
+import dev.quorate.manager.simulation.Keyspace;
+import dev.quorate.manager.simulation.ModelProgram;
+import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.file.FileStateStore;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+
+/// The [Ports] of one simulated process.
+final class ModelPorts {
+    private static final Duration IDLE_STEP = Duration.ofSeconds(1);
+
+    final ModelProgram program;
+    private final Deployment deployment;
+
+    /// The work of the process's other threads, which runs while it waits for a watch or a retry.
+    ModelProgram.Body whileIdle = () -> {};
+
+    ModelPorts(Deployment deployment, String name) {
+        this.deployment = deployment;
+        this.program = deployment.site.newProgram(name);
+    }
+
+    Ports ports() {
+        return new Ports(
+                new ClusterConnector(
+                        credentials -> new DataClient(deployment, this, credentials),
+                        _ -> program.hosts(this::copyData),
+                        program.fanOut(),
+                        new VirtualClock()),
+                root -> new ManagerState(root, new ModelState(new FileStateStore(root), program)),
+                (address, settings) -> new Store(Stores.open(address, settings)),
+                new Installer(),
+                (_, snapshot) -> new Etcdutl(snapshot),
+                () -> deployment.starved,
+                deployment.random);
+    }
+
+    void idle() throws InterruptedException {
+        try {
+            whileIdle.run();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        program.clock().pause(IDLE_STEP);
+    }
+
+    private void copyData(HostSpec host, Optional<String> quarantined, Path target)
+            throws IOException {
+        ModelSite site = deployment.site;
+        MemberFiles.write(
+                site.logged(site.hostOf(host), quarantined)
+                        .orElseThrow(() -> new NoSuchFileException(host.dataDir().toString())),
+                target);
+        deployment.copiedData.damage(host.name(), target);
+    }
+
+    private final class VirtualClock implements Clock {
+        @Override
+        public Instant instant() {
+            return program.clock().instant();
+        }
+
+        @Override
+        public long nanos() {
+            return program.clock().nanos();
+        }
+
+        @Override
+        public void pause(Duration duration) throws InterruptedException {
+            program.clock().pause(duration);
+        }
+
+        @Override
+        public boolean await(CountDownLatch signal, Duration timeout) throws InterruptedException {
+            var deadline = Deadline.after(timeout, this);
+            while (signal.getCount() > 0 && !deadline.expired()) {
+                idle();
+            }
+            return signal.getCount() == 0;
+        }
+    }
+
+    /// A real directory store with a crash point before each change.
+    private final class Store extends ForwardingStore {
+        Store(BackupStore directory) {
+            super(directory);
+        }
+
+        @Override
+        public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
+                throws IOException, InterruptedException {
+            program.beforeEffect();
+            return super.put(key, source, condition);
+        }
+
+        @Override
+        public void delete(ObjectKey key) throws IOException {
+            program.beforeEffect();
+            super.delete(key);
+        }
+    }
+
+    private static final class Installer implements EtcdInstaller {
+        @Override
+        public EtcdBinaries binaries(
+                EtcdVersion version, Platform platform, ProgressListener progress) {
+            return ModelSite.binaries(version);
+        }
+
+        @Override
+        public void verify(EtcdBinaries binaries) {}
+
+        @Override
+        public Set<String> flags(EtcdVersion version, ProgressListener progress) {
+            return Set.of("max-txn-ops", "auto-compaction-retention");
+        }
+    }
+
+    private final class Etcdutl implements RestoredData {
+        private final Path snapshot;
+
+        Etcdutl(Path snapshot) {
+            this.snapshot = snapshot;
+        }
+
+        @Override
+        public Path prepare(String member, List<PlanStep.Peer> peers, String incarnation, Path near)
+                throws IOException {
+            program.beforeEffect();
+            Keyspace keys = MemberFiles.read(snapshot);
+            if (deployment.restoreToolLosesKey) {
+                keys.writes().pollFirstEntry();
+            }
+            Path directory = near.resolve(member);
+            deployment.site.prepare(directory.resolve("member"), member, peers, incarnation, keys);
+            return directory;
+        }
+
+        @Override
+        public void delete(String member, Path near) {}
+    }
+}

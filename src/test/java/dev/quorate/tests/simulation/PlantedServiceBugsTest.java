@@ -1,0 +1,196 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+import javax.tools.ToolProvider;
+
+/// Plants a bug in the source of a real service, and requires that a scenario fails.
+class PlantedServiceBugsTest {
+    /// @param file the class below `dev.quorate.app`
+    /// @param scenario a method of `test`
+    record Bug(String file, String right, String wrong, Class<?> test, String scenario) {
+        Path source() {
+            return Path.of(
+                    System.getProperty("quorate.root"),
+                    "cli/app/src/main/java/dev/quorate/app",
+                    file + ".java");
+        }
+    }
+
+    static final List<Bug> BUGS =
+            List.of(
+                    new Bug(
+                            "recovery/InPlaceRun",
+                            "served && QuorumStarter.hasQuorum(view)",
+                            "false",
+                            RecoveryScenariosTest.class,
+                            "restoreSavesTheOldStateAndBacksUpTheNewOne"),
+                    new Bug(
+                            "recovery/InPlaceRun",
+                            "backups -> backUp(backups, installed)",
+                            "backups -> \"\"",
+                            RecoveryScenariosTest.class,
+                            "restoreSavesTheOldStateAndBacksUpTheNewOne"),
+                    new Bug(
+                            "recovery/InPlaceRun",
+                            "InPlaceErrors.unverified(",
+                            "InPlaceErrors.unfinished(",
+                            RecoveryScenariosTest.class,
+                            "wrongDataIsReportedAndUndone"),
+                    new Bug(
+                            "recovery/InPlaceCluster",
+                            "from.filter(others::contains).isEmpty()",
+                            "false",
+                            RecoveryScenariosTest.class,
+                            "healthyClusterIsNeitherRecoveredNorUndone"),
+                    new Bug(
+                            "recovery/InPlacePlanner",
+                            "case RESUME -> true",
+                            "case RESUME -> false",
+                            RecoveryScenariosTest.class,
+                            "wrongDataIsReportedAndUndone"),
+                    new Bug(
+                            "recovery/RecoverySources",
+                            "survivors.fetch(copy, bytes);",
+                            "",
+                            RecoveryScenariosTest.class,
+                            "survivorThatIsAheadOfTheBackupsIsChosen"),
+                    new Bug(
+                            "recovery/RecoverySources",
+                            "sources.add(backups);",
+                            "",
+                            RecoveryScenariosTest.class,
+                            "archiveThatIsAheadOfTheSurvivorIsChosen"),
+                    new Bug(
+                            "recovery/Relocation",
+                            "hosts.add(draining(old.spec(), hosts));",
+                            "",
+                            RecoveryScenariosTest.class,
+                            "restoreMovesToOtherHostsAndUndoReadsTheOldOnes"),
+                    new Bug(
+                            "recovery/Relocation",
+                            "members - (members + 1) % 2",
+                            "0",
+                            RecoveryScenariosTest.class,
+                            "outdatedSpecNeitherRemovesMembersNorDowngrades"),
+                    new Bug(
+                            "status/Diagnoser",
+                            "incomplete.map(Refuse::remedy)",
+                            "Optional.empty()",
+                            GameDaySimulationTest.class,
+                            "regressionSeedsPass"),
+                    new Bug(
+                            "recovery/QuorumStarter",
+                            "!members.isEmpty()",
+                            "false",
+                            RecoveryScenariosTest.class,
+                            "intactMembersAreStartedInsteadOfReplaced"),
+                    new Bug(
+                            "status/rules/ProtectionRules",
+                            "archivedUntil().orElse(expected)",
+                            "now()",
+                            StatusScenariosTest.class,
+                            "archiveThatHasStalledForMinutesIsDegraded"),
+                    new Bug(
+                            "status/rules/Availability",
+                            "facts.checks().starved()",
+                            "false",
+                            StatusScenariosTest.class,
+                            "starvedManagerSaysSoAndReportsNoOutage"),
+                    new Bug(
+                            "status/rules/AutomationRules",
+                            "DaemonState.STOPPED && protects",
+                            "null",
+                            StatusScenariosTest.class,
+                            "rollbackWhileTheDaemonWasStoppedIsNeverHealthy"));
+
+    @ParameterizedTest
+    @FieldSource("BUGS")
+    void scenarioFails(Bug bug, @TempDir Path directory) throws Exception {
+        String source = Files.readString(bug.source());
+        assertThat(source).containsOnlyOnce(bug.right());
+        Path planted =
+                Files.writeString(
+                        directory.resolve(bug.source().getFileName()),
+                        source.replace(bug.right(), bug.wrong()));
+        assertThat(
+                        ToolProvider.getSystemJavaCompiler()
+                                .run(
+                                        null,
+                                        null,
+                                        null,
+                                        "-proc:none",
+                                        "-d",
+                                        directory.toString(),
+                                        planted.toString()))
+                .isZero();
+
+        assertThatThrownBy(() -> play(bug, directory))
+                .isInstanceOf(InvocationTargetException.class)
+                .rootCause()
+                .isInstanceOf(AssertionError.class);
+    }
+
+    /// Shows that the class loader alone makes no scenario fail.
+    @Test
+    void scenarioPassesWithoutTheBug(@TempDir Path empty) throws Exception {
+        play(BUGS.getFirst(), empty);
+    }
+
+    private static void play(Bug bug, Path classes) throws ReflectiveOperationException {
+        Class<?> test = new Overlay(classes).loadClass(bug.test().getName());
+        var constructor = test.getDeclaredConstructor();
+        var scenario = test.getDeclaredMethod(bug.scenario());
+        constructor.setAccessible(true);
+        scenario.setAccessible(true);
+        scenario.invoke(constructor.newInstance());
+    }
+
+    /// Loads the application layer and its users again, and prefers the classes in a directory.
+    private static final class Overlay extends ClassLoader {
+        private final Path classes;
+
+        Overlay(Path classes) {
+            super(Overlay.class.getClassLoader());
+            this.classes = classes;
+        }
+
+        @Override
+        protected synchronized Class<?> loadClass(String name, boolean resolve)
+                throws ClassNotFoundException {
+            if (!name.matches("dev\\.quorate\\.(app|cli|daemon|web|tests)\\..*")) {
+                return super.loadClass(name, resolve);
+            }
+            Class<?> loaded = findLoadedClass(name);
+            if (loaded != null) {
+                return loaded;
+            }
+            String file = name.replace('.', '/') + ".class";
+            try (InputStream in =
+                    Files.exists(classes.resolve(file))
+                            ? Files.newInputStream(classes.resolve(file))
+                            : getResourceAsStream(file)) {
+                if (in == null) {
+                    throw new ClassNotFoundException(name);
+                }
+                byte[] bytes = in.readAllBytes();
+                return defineClass(name, bytes, 0, bytes.length);
+            } catch (IOException unreadable) {
+                throw new ClassNotFoundException(name, unreadable);
+            }
+        }
+    }
+}

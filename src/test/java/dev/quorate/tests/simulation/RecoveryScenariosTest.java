@@ -1,0 +1,260 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.gameday.Site;
+
+import org.junit.jupiter.api.Test;
+
+import tools.jackson.databind.JsonNode;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+
+/// Tests the decisions of an in-place restore, an undo and a quorum recovery.
+class RecoveryScenariosTest {
+    @Test
+    void restoreSavesTheOldStateAndBacksUpTheNewOne() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Set<String> before = story.keys();
+
+            JsonNode result = story.run(restore + " -o json").expect(0).json();
+
+            assertThat(story.keys().containsAll(before)).isFalse();
+            assertThat(result.path("verifiedMembers").asInt()).isEqualTo(3);
+            assertThat(
+                            story.run(
+                                            "backup show -o json "
+                                                    + result.path("savedBackup").asString())
+                                    .json()
+                                    .path("held")
+                                    .asBoolean())
+                    .isTrue();
+            story.expect("HEALTHY");
+            Site.HOSTS.forEach(host -> story.deployment.wipe(host, true));
+            story.run("restore undo").expect(0);
+            assertThat(story.keys()).containsAll(before);
+        });
+    }
+
+    @Test
+    void archivedStateNeedsNoSnapshot() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            String restore = story.backUp();
+            story.deployment.application.close();
+
+            assertThat(story.run(restore).expect(0).err())
+                    .contains("can be restored from backup")
+                    .doesNotContain("Saved the current state");
+        });
+    }
+
+    @Test
+    void wrongDataIsReportedAndUndone() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Set<String> before = story.keys();
+            story.deployment.restoreToolLosesKey = true;
+
+            assertThat(story.run(restore).expect(13).err()).contains("Do not let clients use");
+
+            story.deployment.restoreToolLosesKey = false;
+            assertThat(story.expect("DEGRADED", "LifecycleIncomplete").path("next").asString())
+                    .startsWith("quorate restore undo");
+            story.run(restore).expect(13);
+            story.run("restore undo").expect(0);
+            assertThat(story.keys()).containsAll(before);
+        });
+    }
+
+    @Test
+    void healthyClusterIsNeitherRecoveredNorUndone() throws IOException {
+        Story.play(story -> {
+            assertThat(story.run("dr recover-quorum").expect(6).err()).contains("has quorum");
+            assertThat(story.run("restore undo").expect(6).err()).contains("never been restored");
+        });
+    }
+
+    @Test
+    void intactMembersAreStartedInsteadOfReplaced() throws IOException {
+        Story.play(story -> {
+            story.deployment.serving().forEach(story.deployment.site::kill);
+
+            assertThat(story.run("dr recover-quorum --dry-run").expect(0).err())
+                    .contains("Would first start");
+            assertThat(story.run("dr recover-quorum").expect(0).out()).contains("no data was lost");
+            story.deployment.application.verify();
+        });
+    }
+
+    @Test
+    void survivorThatIsAheadOfTheBackupsIsChosen() throws IOException {
+        Story.play(story -> {
+            Set<String> before = story.keys();
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, true);
+
+            assertThat(story.run("dr recover-quorum --from backup --dry-run").expect(0).err())
+                    .contains("Another source has", "were not backed up and are lost");
+            assertThat(story.run("dr recover-quorum --from prod-1").expect(2).err())
+                    .contains("the data is missing");
+            assertThat(story.run("dr recover-quorum").expect(0).err())
+                    .contains("from prod-3", "Writes that never reached prod-3 are lost");
+            assertThat(story.keys()).containsAll(before);
+        });
+    }
+
+    @Test
+    void archiveThatIsAheadOfTheSurvivorIsChosen() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.run("member stop prod-3").expect(0);
+            story.deployment.pass(10);
+            Set<String> before = story.keys();
+            story.deployment.pass(15);
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+
+            assertThat(story.run("dr recover-quorum").expect(0).err()).contains("from backup");
+            assertThat(story.keys()).containsAll(before);
+        });
+    }
+
+    @Test
+    void unreadableSurvivorDoesNotHideTheBackups() throws IOException {
+        Story.play(story -> {
+            Set<String> before = story.keys();
+            story.backUp();
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+            story.deployment.copiedData =
+                    (_, _) -> {
+                        throw new IOException("Input/output error");
+                    };
+
+            assertThat(story.run("dr recover-quorum").expect(0).err())
+                    .contains("Input/output error", "from backup");
+            assertThat(story.keys()).containsAll(before);
+        });
+    }
+
+    @Test
+    void fullScratchDiskDoesNotSelectAnOlderSource() throws IOException {
+        Story.play(story -> {
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+            story.deployment.copiedData =
+                    (_, _) -> {
+                        throw new IOException("No space left on device");
+                    };
+
+            assertThat(story.run("dr recover-quorum").err())
+                    .contains("error: ", "No space left")
+                    .doesNotContain("Target");
+        });
+    }
+
+    @Test
+    void totalLossWithoutAStoreNamesEverySource() throws IOException {
+        Story.play(story -> {
+            Site.HOSTS.forEach(host -> story.deployment.wipe(host, false));
+
+            try (var _ = story.deployment.unmountStore()) {
+                assertThat(story.run("dr recover-quorum").err())
+                        .contains(
+                                "no member's data and no backup",
+                                "prod-1: the data is missing",
+                                "not mounted");
+            }
+            story.day.recover();
+        });
+    }
+
+    @Test
+    void hostThatCouldNotBeStoppedIsFencedWhenItReturns() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Runnable boot = story.deployment.site.powerOff(3);
+
+            assertThat(story.run(restore).expect(6).err()).contains("cannot stop the members");
+            story.run(restore + " --override unreachable-hosts --reason off").expect(0);
+            boot.run();
+
+            story.expect("DEGRADED", "LifecycleIncomplete");
+            story.day.recover();
+            assertThat(story.deployment.hasData(3)).isFalse();
+        });
+    }
+
+    @Test
+    void restoreMovesToOtherHostsAndUndoReadsTheOldOnes() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Set<String> before = story.keys();
+
+            story.run(
+                            restore
+                                    + " -f "
+                                    + story.spec(stored ->
+                                            stored.withHosts(stored.hosts().subList(2, 5))))
+                    .expect(0);
+
+            assertThat(story.deployment.serving()).containsExactly(3, 4, 5);
+            assertThat(story.run("restore undo").expect(0).err()).containsPattern("prod-1 +h1");
+            assertThat(story.keys()).containsAll(before);
+        });
+    }
+
+    @Test
+    void outdatedStateUndoesTheLatestOfTwoRestores() throws IOException {
+        Story.play(story -> {
+            Path copy = story.deployment.root.resolve("copy");
+            story.deployment.manager.copyState(copy);
+            story.run(story.backUp()).expect(0);
+            String second = story.backUp();
+            Set<String> between = story.keys();
+            story.run(second).expect(0);
+
+            story.deployment.manager.rollBackState(copy);
+            story.run("restore undo").expect(0);
+
+            assertThat(story.keys()).containsAll(between);
+        });
+    }
+
+    @Test
+    void outdatedSpecNeitherRemovesMembersNorDowngrades() throws IOException {
+        Story.play(story -> {
+            Path copy = story.deployment.root.resolve("copy");
+            story.deployment.manager.copyState(copy);
+            story.run("cluster scale 5").expect(0);
+            story.run("cluster upgrade 3.7.3").expect(0);
+            story.deployment.manager.rollBackState(copy);
+
+            assertThat(story.run("cluster apply").expect(6).err()).contains("cluster scale 5");
+            story.run(story.backUp()).expect(0);
+
+            assertThat(story.expect("HEALTHY").path("members").findValuesAsString("version"))
+                    .hasSize(5)
+                    .containsOnly("3.7.3");
+        });
+    }
+
+    @Test
+    void outdatedSpecRemovesNoMemberAfterAPowerCut() throws IOException {
+        Story.play(story -> {
+            Path copy = story.deployment.root.resolve("copy");
+            story.deployment.manager.copyState(copy);
+            story.run("cluster scale 5").expect(0);
+            story.deployment.manager.rollBackState(copy);
+            story.deployment.serving().forEach(story.deployment.site::kill);
+
+            story.day.recover();
+
+            assertThat(story.deployment.serving()).hasSize(5);
+        });
+    }
+}

@@ -1,0 +1,258 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.tests.fixture.Directories;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+
+/// Tests that HEALTHY means healthy and protected, with no objective in the spec.
+class StatusScenariosTest {
+    @Test
+    void newClusterWithoutDaemonIsHealthyUntilTwoBackupsAreMissing() throws IOException {
+        Story.play(story -> {
+            assertThat(story.expect("HEALTHY").findValuesAsString("reason"))
+                    .containsExactly("DaemonNotRunning");
+            story.deployment.application.close();
+            story.deployment.site.pass(Duration.ofHours(1));
+            story.expect("HEALTHY");
+
+            story.deployment.site.pass(Duration.ofMinutes(80));
+
+            story.expect("DEGRADED", "BackupOverdue");
+            story.day.recover();
+        });
+    }
+
+    @Test
+    void authenticationDoesNotStopTheBackupsOfAManagedCluster() throws IOException {
+        Story.play(story -> {
+            story.deployment.authEnabled = true;
+
+            story.run("backup now").expect(0);
+            story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void deniedBackupsAreDegraded() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+            story.expect("HEALTHY");
+
+            story.deployment.authEnabled = true;
+
+            assertThat(story.expect("DEGRADED", "BackupsDenied").path("next").asString())
+                    .contains("external.auth");
+        });
+    }
+
+    @Test
+    void archiveThatHasStalledForMinutesIsDegraded() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            try (var _ = story.deployment.unmountStore()) {
+                story.deployment.pass(60);
+                story.expect("HEALTHY");
+                story.deployment.pass(90);
+                story.expect("DEGRADED", "ArchiveStalled");
+            }
+            story.deployment.pass(30);
+            story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void hungDaemonIsAWarningUntilTheArchiveHasStalled() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.deployment.manager.daemon().orElseThrow().freeze(Duration.ofMinutes(5));
+            story.deployment.pass(20);
+            assertThat(story.expect("HEALTHY").toString()).contains("is not responding");
+
+            story.deployment.pass(150);
+
+            story.expect("DEGRADED", "ArchiveStalled");
+        });
+    }
+
+    @Test
+    void deletedBackupsStayUnhealthyUntilARestorePointExists() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(15);
+
+            Directories.delete(story.deployment.store().resolve("prod/snapshots"));
+            story.deployment.manager.killDaemon();
+            story.run("backup accept-loss").expect(0);
+
+            story.expect("DEGRADED", "NoRestorePoint", "DaemonStopped");
+            story.day.recover();
+        });
+    }
+
+    @Test
+    void daemonFindsDeletedBackups() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(15);
+
+            Directories.delete(story.deployment.store().resolve("prod/snapshots"));
+            story.deployment.pass(15);
+
+            story.expect("CRITICAL", "BackupsMissing");
+        });
+    }
+
+    @Test
+    void restoredDataWithoutABackupIsDegraded() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            story.deployment.manager.plan(40, _ -> story.deployment.unmountStore());
+
+            story.run(restore).expect(0);
+
+            story.expect("DEGRADED", "NoRestorePoint");
+        });
+    }
+
+    @Test
+    void rollbackWhileTheDaemonWasStoppedIsNeverHealthy() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+            story.deployment.manager.startDaemon();
+            Runnable rollBack = story.deployment.site.takeDiskImages();
+            story.deployment.pass(15);
+            long before = story.expect("HEALTHY").path("revision").asLong();
+            story.deployment.manager.killDaemon();
+
+            rollBack.run();
+            story.deployment.pass(40);
+
+            assertThat(story.expect("DEGRADED", "DaemonStopped").path("revision").asLong())
+                    .isGreaterThan(before);
+            story.deployment.manager.startDaemon();
+            story.expect("DEGRADED", "NewLineage");
+            story.run("backup accept-loss").expect(0);
+            story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void rollbackOfMostOfTheHistoryIsCriticalWithoutADaemon() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+            Runnable rollBack = story.deployment.site.takeDiskImages();
+            story.deployment.pass(60);
+            story.backUp();
+
+            rollBack.run();
+            story.deployment.pass(4);
+
+            story.expect("CRITICAL", "HistoryLost");
+            story.run("backup now");
+            assertThat(story.expect("CRITICAL", "HistoryLost").path("next").asString())
+                    .contains("accept-loss");
+        });
+    }
+
+    @Test
+    void adoptedClusterIsRepairedByItsOwner() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+
+            story.deployment.site.kill(2);
+            story.deployment.pass(4);
+            assertThat(
+                            story.expect("DEGRADED", "MemberUnhealthy", "NoFailureTolerance")
+                                    .path("next")
+                                    .asString())
+                    .isEqualTo("quorate dr runbook -c prod");
+            assertThat(story.run("member replace prod-2").expect(6).err()).contains("is external");
+            story.deployment.site.kill(3);
+            story.deployment.pass(4);
+            story.expect("CRITICAL", "QuorumLost", "MemberUnhealthy");
+        });
+    }
+
+    @Test
+    void majorityInOneZoneIsDegradedUntilTheMembersAreSpread() throws IOException {
+        Story.play(story -> {
+            story.run("cluster apply -f " + story.spec(stored -> inZones(stored, "aaabc")))
+                    .expect(0);
+
+            story.expect("DEGRADED", "ZoneMajority");
+            story.day.recover();
+            assertThat(story.deployment.serving()).hasSize(3).contains(4, 5);
+        });
+    }
+
+    @Test
+    void twoZonesCannotAvoidAMajority() throws IOException {
+        Story.play(story -> {
+            story.run("cluster apply -f " + story.spec(stored -> inZones(stored, "aabbb")))
+                    .expect(0);
+
+            story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void starvedManagerSaysSoAndReportsNoOutage() throws IOException {
+        Story.play(story -> {
+            try (var _ = story.deployment.starveManager()) {
+                story.expect("UNKNOWN", "ManagerStarved");
+            }
+            story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void starvedManagerStillReportsMembersThatHaveExited() throws IOException {
+        Story.play(story -> {
+            story.deployment.site.kill(1);
+            story.deployment.site.kill(2);
+
+            try (var _ = story.deployment.starveManager()) {
+                story.expect("UNKNOWN", "Unreachable", "MemberUnhealthy");
+            }
+        });
+    }
+
+    @Test
+    void twoEmptyHostsOfFiveCanBeReplacedOneByOne() throws IOException {
+        Story.play(story -> {
+            story.run("cluster scale 5").expect(0);
+            story.deployment.wipe(1, true);
+            story.deployment.wipe(2, true);
+
+            story.day.recover();
+
+            assertThat(story.deployment.serving()).hasSize(5);
+        });
+    }
+
+    /// @param zones one letter for each host
+    private static ManagedSpec inZones(ManagedSpec spec, String zones) {
+        var hosts = new ArrayList<HostSpec>();
+        for (HostSpec host : spec.hosts()) {
+            String zone = String.valueOf(zones.charAt(hosts.size()));
+            hosts.add(
+                    new HostSpec(
+                            host.name(),
+                            host.address(),
+                            zone,
+                            true,
+                            host.clientPort(),
+                            host.peerPort(),
+                            host.localDataDir()));
+        }
+        return spec.withHosts(hosts);
+    }
+}

@@ -1,0 +1,131 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.simulation.Violation;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Directories;
+import dev.quorate.tests.gameday.GameDay;
+import dev.quorate.tests.gameday.Scenario;
+
+import tools.jackson.databind.JsonNode;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/// A model cluster with a backup and later writes, on which a test runs commands.
+final class Story {
+    final Deployment deployment;
+    final GameDay day;
+
+    /// The steps and assertions of a test.
+    interface Script {
+        void play(Story story) throws Exception;
+    }
+
+    private Story(Deployment deployment, GameDay day) {
+        this.deployment = deployment;
+        this.day = day;
+    }
+
+    /// Plays a script with encrypted backups and no daemon. A failure includes the transcript.
+    static void play(Script script) throws IOException {
+        try (var deployment = new Deployment(1)) {
+            try (GameDay day = deployment.create(Scenario.setUpOnly(true, false))) {
+                deployment.pass(8);
+                script.play(new Story(deployment, day));
+            } catch (Exception | AssertionError | Violation failed) {
+                throw new AssertionError(
+                        "%s\n%s".formatted(deployment.manager.transcript(), failed), failed);
+            }
+        }
+    }
+
+    /// Runs a command for the cluster, and confirms its prompts.
+    CommandRun run(String command) throws IOException, InterruptedException {
+        String identity =
+                command.matches("(restore|dr recover-quorum)(?!.*--from-file).*")
+                        ? day.identity()
+                        : "";
+        return day.run(List.of((command + " -c " + Deployment.CLUSTER + identity).split(" ")));
+    }
+
+    /// Takes a backup, lets the client write more, and returns the command that restores the
+    /// backup.
+    String backUp() throws IOException, InterruptedException {
+        String id = run("backup now --wait -o json").json().path("id").asString();
+        deployment.pass(3);
+        return "restore run --in-place --to-snapshot " + id;
+    }
+
+    /// Asserts the verdict and the reasons behind it, and returns the status.
+    JsonNode expect(String health, String... reasons) throws IOException, InterruptedException {
+        JsonNode status = run("cluster status -o json").json();
+        List<String> found =
+                status.path("conditions")
+                        .valueStream()
+                        .filter(each ->
+                                each.path("severity").asString().matches("degraded|critical"))
+                        .map(each -> each.path("reason").asString())
+                        .distinct()
+                        .toList();
+        assertThat(found).containsExactly(reasons);
+        assertThat(status.path("health").asString()).isEqualTo(health);
+        return status;
+    }
+
+    /// Returns the keys that the cluster serves.
+    Set<String> keys() {
+        return deployment.application.present().keySet();
+    }
+
+    /// Writes a changed copy of the stored spec, and returns the file.
+    Path spec(UnaryOperator<ManagedSpec> change) throws IOException {
+        ManagedSpec stored =
+                new SpecReader(deployment.store())
+                        .readStored(deployment.home().resolve("clusters/prod/cluster.yaml"))
+                        .orThrow()
+                        .requireManaged();
+        return Files.writeString(
+                deployment.root.resolve("changed.yaml"), SpecWriter.yaml(change.apply(stored)));
+    }
+
+    /// Replaces the manager and its backups with a manager that has adopted the running cluster.
+    void adopt() throws IOException, InterruptedException {
+        deployment.manager.loseState();
+        Directories.delete(deployment.store().resolve(Deployment.CLUSTER));
+        String yaml =
+                """
+                apiVersion: quorate.dev/v1
+                kind: EtcdCluster
+                metadata: {name: prod}
+                spec:
+                  external: {endpoints: ["https://%s"]}
+                  backup: {store: "file://%s"}
+                """
+                        .formatted(deployment.endpoint(1), deployment.store());
+        var registry =
+                new ClusterRegistry(
+                        ManagerState.open(deployment.home()),
+                        new ModelPorts(deployment, "adopt").ports().connector(),
+                        deployment.random);
+        registry.adopt(
+                        new SpecReader(deployment.store()).readStored("spec", yaml).orThrow(),
+                        Map.of(),
+                        Optional.empty(),
+                        Optional.empty())
+                .close();
+        run("backup now").expect(0);
+    }
+}
