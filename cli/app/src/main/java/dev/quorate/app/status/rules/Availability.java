@@ -7,7 +7,7 @@ import dev.quorate.manager.observe.Quorum;
 
 import java.util.List;
 
-/// What the probes show about the service to clients.
+/// Classifies whether the cluster serves clients, according to the probes.
 enum Availability {
     /// Timeouts suggest an outage, but this process was too slow to trust them.
     UNOBSERVED,
