@@ -41,7 +41,7 @@ tests:
       - eval_time: 5m
         alertname: QuorateNoFailureTolerance
         exp_alerts:
-          - exp_labels: {cluster: bad, type: NoFailureTolerance, severity: warning}
+          - exp_labels: {cluster: bad, reason: NoFailureTolerance, severity: warning}
             exp_annotations:
               summary: "Cluster bad loses quorum if one more member fails."
               description: "Run: quorate cluster status -c bad"
@@ -70,7 +70,7 @@ tests:
       - eval_time: 1m
         alertname: QuorateDataMismatch
         exp_alerts:
-          - exp_labels: {cluster: bad, type: DataMismatch, severity: critical}
+          - exp_labels: {cluster: bad, reason: DataMismatch, severity: critical}
             exp_annotations:
               summary: "A member of bad has different data than the others."
               description: "Run: quorate cluster status -c bad"
@@ -85,12 +85,12 @@ tests:
       - eval_time: 1m
         alertname: QuorateClusterReplaced
         exp_alerts:
-          - exp_labels: {cluster: bad, type: NewLineage, severity: warning}
+          - exp_labels: {cluster: bad, reason: NewLineage, severity: warning}
             exp_annotations:
               summary: "Cluster bad was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
-          - exp_labels: {cluster: empty, type: HistoryLost, severity: critical}
+          - exp_labels: {cluster: empty, reason: HistoryLost, severity: critical}
             exp_annotations:
               summary: "Cluster empty was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c empty"
@@ -104,7 +104,7 @@ tests:
       - eval_time: 1m
         alertname: QuorateBackupsDiverged
         exp_alerts:
-          - exp_labels: {cluster: bad, type: HistoryForked, severity: critical}
+          - exp_labels: {cluster: bad, reason: HistoryForked, severity: critical}
             exp_annotations:
               summary: "The backups of bad contradict each other or the cluster."
               description: "Run: quorate cluster status -c bad"
@@ -133,9 +133,23 @@ tests:
       - eval_time: 1m
         alertname: QuorateNotMonitored
         exp_alerts:
-          - exp_labels: {cluster: bad, type: NotMonitored, severity: critical}
+          - exp_labels: {cluster: bad, reason: NotMonitored, severity: critical}
             exp_annotations:
               summary: "Cluster bad has not been probed for a minute. Check the daemon log."
+              description: "Run: quorate daemon status"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+  - name: QuorateManagerStarved
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="ManagerStarved", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="ManagerStarved", severity="critical"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateManagerStarved
+        exp_alerts:
+          - exp_labels: {cluster: bad, reason: ManagerStarved, severity: critical}
+            exp_annotations:
+              summary: "Cluster bad cannot be checked, because the daemon gets too little processor time."
               description: "Run: quorate daemon status"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
   - name: QuorateStateUnavailable
@@ -147,7 +161,7 @@ tests:
       - eval_time: 1m
         alertname: QuorateStateUnavailable
         exp_alerts:
-          - exp_labels: {cluster: bad, type: StateUnavailable, severity: warning}
+          - exp_labels: {cluster: bad, reason: StateUnavailable, severity: warning}
             exp_annotations:
               summary: "The daemon of bad cannot reach its state. Repairs and scheduled jobs are suspended."
               description: "Run: quorate daemon status"
@@ -250,7 +264,7 @@ tests:
       - eval_time: 1m
         alertname: QuorateBackupsMissing
         exp_alerts:
-          - exp_labels: {cluster: bad, type: BackupsMissing, severity: critical}
+          - exp_labels: {cluster: bad, reason: BackupsMissing, severity: critical}
             exp_annotations:
               summary: "Backups of bad were deleted or overwritten outside Quorate."
               description: "Run: quorate cluster status -c bad"
@@ -264,7 +278,7 @@ tests:
       - eval_time: 1m
         alertname: QuorateSpoolFull
         exp_alerts:
-          - exp_labels: {cluster: bad, type: SpoolFull, severity: critical}
+          - exp_labels: {cluster: bad, reason: SpoolFull, severity: critical}
             exp_annotations:
               summary: "Archiving of bad has stopped, because the spool is full."
               description: "Run: quorate cluster status -c bad"

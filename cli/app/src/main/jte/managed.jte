@@ -89,10 +89,11 @@ quorate restore run -c ${name} --latest --as ${successor}${book.successorHosts()
 quorate cluster status -c ${successor}
 ```
 
-Give the clients the new endpoints and certificates:
+Give each client the new endpoints, and a certificate for its user name:
 
 ```sh
-quorate cluster env -c ${successor}
+quorate cluster endpoints -c ${successor}
+quorate certs issue app --out app-certs -c ${successor}
 ```
 
 Destroy the old cluster only when it is no longer needed. The command asks for confirmation, and quarantines the data instead of deleting it:

@@ -15,8 +15,9 @@ public interface ProcessorTime {
     final class Measured implements ProcessorTime {
         private static final Duration WINDOW = Duration.ofSeconds(1);
 
-        /// A twentieth of the window.
-        private static final Duration NEEDED = Duration.ofMillis(50);
+        /// A tenth of the window. With 6.5% of a processor, a status misses the deadline of a
+        /// healthy member.
+        private static final Duration NEEDED = Duration.ofMillis(100);
 
         /// A longer time between two readings of the clock means that the thread did not run.
         private static final long STEP_NANOS_MAX = 200_000;

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 class ProcessorTimeTest {
     /// The clock skips the rest of each period of 100 ms, as it appears to under a CPU limit.
     @ParameterizedTest
-    @CsvSource({"100, false", "10, false", "3, true", "0, true"})
-    void isStarvedBelowATwentiethOfAProcessor(long percent, boolean starved) {
+    @CsvSource({"100, false", "15, false", "7, true", "0, true"})
+    void isStarvedBelowATenthOfAProcessor(long percent, boolean starved) {
         long period = Duration.ofMillis(100).toNanos();
         var now = new AtomicLong();
         MonotonicClock limited =

@@ -71,6 +71,14 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has not been probed for a minute. Check the daemon log."
           description: "Run: quorate daemon status"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+      - alert: QuorateManagerStarved
+        expr: quorate_cluster_condition{reason="ManagerStarved"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} cannot be checked, because the daemon gets too little processor time."
+          description: "Run: quorate daemon status"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
       - alert: QuorateStateUnavailable
         expr: quorate_cluster_condition{reason="StateUnavailable"} == 1
         labels: {severity: warning}

@@ -47,11 +47,7 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
                     "The cluster gets new CAs: clients need the new CA certificate and a new client"
                             + " certificate.");
         }
-        if (point.chain().base().manifest().auth().enabled()) {
-            warnings.add(
-                    "Verification requires user quorate with role root in the backup. Client"
-                            + " passwords are unchanged.");
-        }
+
         return warnings;
     }
 }

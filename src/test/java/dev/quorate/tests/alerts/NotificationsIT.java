@@ -235,7 +235,8 @@ class NotificationsIT {
         try (var metrics = URI.create("http://" + address + "/metrics").toURL().openStream()) {
             assertThat(new String(metrics.readAllBytes(), StandardCharsets.UTF_8))
                     .contains(
-                            "type=\"NotMonitored\"} 1.0",
+                            "reason=\"NotMonitored\",severity=\"critical\",type=\"Automation\"}"
+                                    + " 1.0",
                             "quorate_notifications_queued{channel=\"command /bin/false\"} 1.0");
         }
         Files.writeString(spec, valid);

@@ -67,7 +67,8 @@ class GameDaySimulationTest {
 
     @Test
     void regressionSeedsPass() {
-        for (long seed : List.of(5L, 10L, 16L, 17L, 24L, 26L, 56L, 132L, 184L)) {
+        for (long seed :
+                List.of(5L, 10L, 16L, 17L, 24L, 26L, 56L, 132L, 184L, 378L, 385L, 539L, 955L)) {
             assertThat(failureOf(seed)).isEmpty();
         }
     }

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.automation.ArchivingService;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.wiring.Ports;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.archiver.ChangeListener;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Stands in for the daemon's threads and timers. All work is done by the real [AutomationService].
@@ -116,8 +118,12 @@ final class ModelDaemon {
         ports.program.clock().pause(TASK_INTERVAL);
         automation.updateEscrow(state);
         automation.checkInventory(state);
-        ActiveConditions.write(
-                state, automation.probeStore(state).condition(state.name()).stream().toList());
+        Optional<Condition> probed =
+                automation
+                        .probeStore(state)
+                        .condition(state.name())
+                        .map(found -> found.withSince(automation.clock().instant()));
+        ActiveConditions.write(state, ActiveConditions.continuing(state, probed).stream().toList());
         if (automation.jobs().schedule(state, JobType.SNAPSHOT).isPresent()) {
             try (var cluster = automation.open(state)) {
                 automation.jobs().runIfDue(cluster, JobType.SNAPSHOT);

@@ -257,4 +257,21 @@ class RecoveryScenariosTest {
             assertThat(story.deployment.serving()).hasSize(5);
         });
     }
+
+    @Test
+    void outdatedStateLearnsTheVersionOfTheRunningMembers() throws IOException {
+        Story.play(story -> {
+            Path copy = story.deployment.root.resolve("copy");
+            story.deployment.manager.copyState(copy);
+            story.run("cluster upgrade 3.7.3").expect(0);
+            story.deployment.manager.rollBackState(copy);
+            story.day.recover();
+            story.deployment.serving().forEach(story.deployment.site::kill);
+
+            story.day.recover();
+
+            assertThat(story.expect("HEALTHY").path("members").findValuesAsString("version"))
+                    .containsOnly("3.7.3");
+        });
+    }
 }

@@ -9,6 +9,8 @@ import dev.quorate.tests.fixture.Directories;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 
@@ -61,10 +63,59 @@ class StatusScenariosTest {
                 story.deployment.pass(60);
                 story.expect("HEALTHY");
                 story.deployment.pass(90);
-                story.expect("DEGRADED", "ArchiveStalled");
+                story.expect("DEGRADED", "ArchiveStalled", "StoreUnreachable");
             }
             story.deployment.pass(30);
             story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void idleClusterWithoutItsStoreIsDegraded() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.deployment.application.close();
+            story.deployment.pass(15);
+
+            Directories.delete(story.deployment.store().resolve("prod"));
+            story.deployment.pass(150);
+
+            story.expect("DEGRADED", "StoreUnreachable");
+        });
+    }
+
+    @Test
+    void emptiedStoreDoesNotReopenTheLineageBeforeARollback() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+            Runnable rollBack = story.deployment.site.takeDiskImages();
+            story.deployment.pass(15);
+            story.backUp();
+            rollBack.run();
+            story.deployment.pass(40);
+            story.run("backup now");
+            String lineage = story.expect("DEGRADED", "NewLineage").path("lineage").asString();
+            Path folder = story.deployment.store().resolve("prod");
+            Directories.delete(folder);
+            Files.createDirectory(folder);
+
+            story.run("backup now");
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(30);
+            story.run("backup now --wait");
+
+            assertThat(folder.resolve("snapshots").toFile().list()).containsExactly(lineage);
+            assertThat(folder.resolve("log").toFile().list()).containsExactly(lineage);
+        });
+    }
+
+    @Test
+    void starvedManagerBlamesNoSingleMember() throws IOException {
+        Story.play(story -> {
+            story.deployment.starved = true;
+            var _ = story.deployment.site.cutFromManager(2);
+
+            story.expect("UNKNOWN", "ManagerStarved");
         });
     }
 
@@ -141,6 +192,42 @@ class StatusScenariosTest {
             story.expect("DEGRADED", "NewLineage");
             story.run("backup accept-loss").expect(0);
             story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void rollbackThatACompactionHidesIsNotHealthy() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+            story.deployment.manager.startDaemon();
+            Runnable rollBack = story.deployment.site.takeDiskImages();
+            story.deployment.pass(15);
+            story.deployment.manager.killDaemon();
+            rollBack.run();
+            story.deployment.pass(40);
+            story.deployment.application.compact();
+
+            story.deployment.manager.startDaemon();
+
+            story.expect("DEGRADED", "ContinuityUnverified");
+            story.run("backup accept-loss").expect(0);
+            story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void overdueBackupNamesThePausedSchedule() throws IOException {
+        Story.play(story -> {
+            story.run("backup schedule pause snapshot --reason migration").expect(0);
+            story.deployment.application.close();
+
+            story.deployment.site.pass(Duration.ofMinutes(140));
+
+            assertThat(
+                            story.expect("DEGRADED", "BackupOverdue")
+                                    .at("/conditions/0/remedy")
+                                    .asString())
+                    .contains("quorate backup schedule resume snapshot -c prod");
         });
     }
 

@@ -144,6 +144,8 @@ public final class SnapshotBackup {
     public Result run(HeldLock lock, StoreAddress store) throws IOException, InterruptedException {
         var begun = clock.instant();
         var signer = cluster.pki().signer();
+        // An archiver keeps its store open, and the disk may have been unmounted since.
+        LatestBackup.requireFolder(cluster.state(), store);
         repository.requireOwner(cluster.record().uid(), signer.verifyingKey());
         var recipients = new AgeRecipients(cluster.spec().backup().recipients());
         recipients.check();

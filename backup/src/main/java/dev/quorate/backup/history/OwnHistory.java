@@ -28,7 +28,14 @@ public record OwnHistory(StoredClusterState state, String store) {
 
     record Snapshots(int format, List<Snapshot> items) {}
 
-    record Snapshot(String store, String lineage, String id, String digest, boolean disputed) {}
+    /// @param incarnation that of the cluster record when the snapshot was taken
+    record Snapshot(
+            String store,
+            String lineage,
+            String id,
+            String digest,
+            boolean disputed,
+            Optional<String> incarnation) {}
 
     record Compared(int format, String backup) {}
 
@@ -48,7 +55,8 @@ public record OwnHistory(StoredClusterState state, String store) {
                         snapshot.lineage().text(),
                         id,
                         snapshot.digest().toString(),
-                        disputed));
+                        disputed,
+                        Optional.of(state.record().incarnation())));
         if (items.size() > SNAPSHOTS_MAX) {
             items.removeFirst();
         }
@@ -116,11 +124,25 @@ public record OwnHistory(StoredClusterState state, String store) {
     public LineageId lineage(Lineages lineages, LineageId first, String incarnation)
             throws IOException {
         var usual = lineages.serving(first, incarnation);
+        if (lineages.manifest(usual).isEmpty()) {
+            // An emptied store no longer shows that a rollback has closed the first lineage.
+            return lastLineageOf(incarnation, usual.clusterId()).orElse(usual);
+        }
         return recentLineages().stream()
                 .filter(own ->
                         own.clusterId().equals(usual.clusterId()) && lineages.related(own, usual))
                 .findFirst()
                 .orElse(usual);
+    }
+
+    private Optional<LineageId> lastLineageOf(String incarnation, String clusterId)
+            throws IOException {
+        return allSnapshots().reversed().stream()
+                .filter(item -> item.store().equals(store))
+                .filter(item -> item.incarnation().equals(Optional.of(incarnation)))
+                .map(item -> new LineageId(item.lineage()))
+                .filter(lineage -> lineage.clusterId().equals(clusterId))
+                .findFirst();
     }
 
     /// Only a snapshot changes the lineage, so the watch matters only before the first one.

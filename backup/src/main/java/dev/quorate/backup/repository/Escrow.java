@@ -251,6 +251,11 @@ public final class Escrow {
         }
     }
 
+    /// Returns whether the store has an escrow that this state has not uploaded.
+    public boolean isNewerThan(StoredClusterState state, VerifyingKey key) throws IOException {
+        return newest(key, state.record().createdAt()) > LastUpload.read(state).sequence();
+    }
+
     public boolean exists() throws IOException {
         return store.find(layout.escrow()).isPresent();
     }

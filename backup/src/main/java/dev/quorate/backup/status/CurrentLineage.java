@@ -47,7 +47,8 @@ public record CurrentLineage(
     }
 
     /// @param revision the end of the earlier backups
-    public record Unverified(long revision, Instant at) {
+    /// @param archivedRevision where the archive was interrupted; empty if there has been none
+    public record Unverified(long revision, Instant at, Optional<Long> archivedRevision) {
         public String message() {
             return "continuity after revision %d is unverified: etcd compacted that revision before the next backup, so a rollback outside Quorate cannot be ruled out"
                     .formatted(revision);
@@ -107,7 +108,11 @@ public record CurrentLineage(
     /// the cluster's history.
     public static void unverified(StoredClusterState state, long revision, Instant now, String user)
             throws IOException {
-        var found = new Unverified(revision, now);
+        var found =
+                new Unverified(
+                        revision,
+                        now,
+                        ArchiveWatermark.read(state).map(ArchiveWatermark::revision));
         var last = read(state).orElseThrow();
         if (last.unverifiedAt(now).isEmpty()) {
             state.append(ClusterEvent.of(now, "lineage", found.message(), user));
@@ -129,7 +134,7 @@ public record CurrentLineage(
         return unverified.filter(last -> now.isBefore(last.at().plus(REPORTED)));
     }
 
-    /// Stops reporting that this lineage replaced another.
+    /// Stops reporting that this lineage replaced another, or may have been rolled back.
     public void accept(StoredClusterState state) throws IOException {
         file(state)
                 .write(
@@ -139,7 +144,7 @@ public record CurrentLineage(
                                 since,
                                 Optional.empty(),
                                 Optional.empty(),
-                                unverified));
+                                Optional.empty()));
     }
 
     /// Returns empty if no backup was taken or the file is corrupt.

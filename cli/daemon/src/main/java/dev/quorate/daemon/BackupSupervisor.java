@@ -7,6 +7,7 @@ import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.daemon.metrics.ClusterCollector;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -62,6 +63,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         () ->
                                                 collector.storeProbed(
                                                         automation.probeStore(cluster))),
+                                Worker.periodic(
+                                        "access-check",
+                                        name,
+                                        ClusterCollector.ACCESS_CHECK_INTERVAL,
+                                        () -> checkAccess(cluster, collector)),
                                 Worker.periodic(
                                         "activity",
                                         name,
@@ -175,6 +181,14 @@ final class BackupSupervisor implements AutoCloseable {
         schedules.close();
         for (var cluster : List.copyOf(archiving.keySet())) {
             stop(cluster);
+        }
+    }
+
+    private void checkAccess(StoredClusterState state, ClusterCollector collector)
+            throws InterruptedException {
+        Optional<ClusterView> view = collector.lastView();
+        if (view.isPresent()) {
+            collector.accessChecked(automation.snapshotsDenied(state, view.get()));
         }
     }
 }

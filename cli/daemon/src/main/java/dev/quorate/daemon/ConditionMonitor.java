@@ -74,12 +74,8 @@ final class ConditionMonitor {
         previous = found;
     }
 
-    /// Ignores the message, which may contain an age or a changing error.
     private static Optional<Condition> find(Condition wanted, List<Condition> all) {
-        return all.stream()
-                .filter(each ->
-                        each.reason() == wanted.reason() && each.subject().equals(wanted.subject()))
-                .findFirst();
+        return all.stream().filter(wanted::isSameFinding).findFirst();
     }
 
     static void log(Transition transition) {

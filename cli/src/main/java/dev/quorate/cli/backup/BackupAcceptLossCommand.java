@@ -21,7 +21,8 @@ import java.util.Optional;
         description = {
             "Stop reporting backups or data that were lost outside Quorate",
             "Checks the store again, lists what is missing, and ends the BackupsMissing,"
-                    + " ArchiveMismatch and HistoryLost conditions. The store is not changed."
+                + " ArchiveMismatch, HistoryLost, NewLineage and ContinuityUnverified conditions."
+                + " The store is not changed."
         },
         footer = {"  quorate backup accept-loss -c prod"})
 public final class BackupAcceptLossCommand extends BaseCommand {
@@ -54,10 +55,13 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                                 "Missing from the cluster: any writes in lineage %s that its owner has rolled back"
                                         .formatted(old)));
             }
+            lineage.flatMap(CurrentLineage::unverified)
+                    .ifPresent(doubt ->
+                            terminal.note("May be missing from the cluster: " + doubt.message()));
             var mismatches =
                     service.openMismatches().stream().map(HistoryFindings.Mismatch::text).toList();
             mismatches.forEach(text -> terminal.note("Not used for restores: " + text));
-            var found = !mismatches.isEmpty() || loss.isPresent() || history.isPresent();
+            var found = !mismatches.isEmpty() || loss.isPresent() || lineage.isPresent();
             var accept = found && !confirm.dryRun;
             if (accept) {
                 terminal.confirm(confirm, "Stop reporting this loss");

@@ -19,7 +19,9 @@ import java.io.IOException;
             "Print shell exports that connect etcdctl to a cluster",
             "Exports ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY, and puts the"
                 + " etcdctl of the cluster's version first on the PATH. For servers, exports the"
-                + " voters that respond; use cluster endpoints for permanent settings."
+                + " voters that respond; use cluster endpoints for permanent settings.",
+            "The certificate is Quorate's own, which has the root role. For an application, use"
+                    + " certs issue."
         },
         footer = {
             "  quorate cluster env prod",

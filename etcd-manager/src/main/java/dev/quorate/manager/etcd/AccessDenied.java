@@ -46,7 +46,7 @@ public final class AccessDenied {
     /// A new certificate is for the user `root`, which etcd requires before it enables
     /// authentication.
     public static String remedy(String cluster) {
-        return "quorate certs renew -c %s --all  # gives Quorate a certificate for the user root"
+        return "quorate certs renew -c %s --all  # gives Quorate a certificate for the user root\nthen restart the daemon, whose connections keep the old certificate"
                 .formatted(cluster);
     }
 }

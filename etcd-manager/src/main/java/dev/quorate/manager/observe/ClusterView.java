@@ -168,7 +168,12 @@ public record ClusterView(
         return !quorum().held()
                 && answers().stream()
                         .allMatch(status -> status.leader().isPresent() && !status.linearizable())
-                && probes().values().stream().anyMatch(ProbeResult::late);
+                && hasLateProbe();
+    }
+
+    /// Returns whether a longer deadline could have shown another healthy voter.
+    public boolean hasLateProbe() {
+        return probes().values().stream().anyMatch(ProbeResult::late);
     }
 
     /// Returns why the first silent endpoint did not respond, after a colon, or an empty string.

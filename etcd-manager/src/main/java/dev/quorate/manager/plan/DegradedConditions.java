@@ -12,6 +12,7 @@ import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.MemberCondition;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -283,15 +284,21 @@ record DegradedConditions(PlanContext context) {
         if (differences.isEmpty()) {
             return Optional.empty();
         }
-        var member = PlanContext.memberOf(host);
+        String member = PlanContext.memberOf(host);
+        String cluster = context.spec().name();
+        String remedy =
+                "quorate member restart %s -c %s  # or change the spec to match"
+                        .formatted(member, cluster);
+        if (other.isPresent()) {
+            // A spec with an older version may come from an outdated state, so never advise a
+            // downgrade.
+            remedy = UpgradePath.command(cluster, Collections.max(List.of(wanted, other.get())));
+        }
         return Optional.of(
                 new Refuse(
                         ErrorCode.DRIFT,
                         "%s differs from the spec: %s"
                                 .formatted(member, String.join("; ", differences)),
-                        other.isPresent()
-                                ? UpgradePath.command(context.spec().name(), wanted)
-                                : "quorate member restart %s -c %s  # or change the spec to match"
-                                        .formatted(member, context.spec().name())));
+                        remedy));
     }
 }

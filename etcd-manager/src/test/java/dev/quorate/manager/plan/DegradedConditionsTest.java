@@ -123,13 +123,13 @@ class DegradedConditionsTest {
     }
 
     @Test
-    void reportsVersionDrift() {
+    void reportsVersionDriftWithoutAdvisingADowngrade() {
         var shape = Shape.of(HEALTHY, HEALTHY, HEALTHY);
         var refusal = WatchedCluster.of(shape).withSpec(shape.on("3.6.11").spec(3)).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
         assertThat(refusal.problem()).contains("etcd version is 3.6.16, expected 3.6.11");
-        assertThat(refusal.remedy()).isEqualTo("quorate cluster upgrade 3.6.11 -c c");
+        assertThat(refusal.remedy()).isEqualTo("quorate cluster upgrade 3.6.16 -c c");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import java.util.Collections;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.HostFacts.Writer;
@@ -298,11 +299,27 @@ final class Machine {
         if (!underneath) {
             kill();
         }
-        // A restored member that has never started has nothing to forget.
-        if (data != null && (record == null || record.state() != IdentityRecord.State.PLACED)) {
+        if (data != null && !hasNothingToForget()) {
             world.taint(data, "its data was deleted");
         }
         data = null;
+    }
+
+    /// A restored member has voted for no leader if it has never started, or if most members have
+    /// not.
+    private boolean hasNothingToForget() {
+        if (record == null) {
+            return false;
+        }
+        String incarnation = record.incarnation();
+        List<IdentityRecord.State> states =
+                world.machines().stream()
+                        .flatMap(machine -> machine.record().stream())
+                        .filter(other -> other.incarnation().equals(incarnation))
+                        .map(IdentityRecord::state)
+                        .toList();
+        return record.state() == IdentityRecord.State.PLACED
+                || 2 * Collections.frequency(states, IdentityRecord.State.PLACED) > states.size();
     }
 
     void corrupt() {

@@ -110,12 +110,13 @@ final class DirectoryFailures {
                 null);
     }
 
-    static OperatorException noLinks(Path root, Throwable cause) {
+    static OperatorException noLinks(Path target, Throwable cause) {
         return failure(
                 ErrorCode.STORE_FAILED,
-                "the file system of %s does not support hard links, which atomic writes require"
-                        .formatted(root),
-                "choose a directory on another file system, or an s3:// store",
+                "cannot create the hard link %s: operation not permitted; the directory is immutable, or its file system has no hard links, which atomic writes require"
+                        .formatted(target),
+                "lsattr -d %s  # shows i if it is immutable\nor choose a directory on another file system, or an s3:// store"
+                        .formatted(target.getParent()),
                 cause);
     }
 

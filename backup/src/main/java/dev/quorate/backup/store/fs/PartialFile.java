@@ -96,11 +96,11 @@ final class PartialFile implements AutoCloseable {
         } catch (FileAlreadyExistsException | NoSuchFileException e) {
             throw e;
         } catch (UnsupportedOperationException e) {
-            throw DirectoryFailures.noLinks(root, e);
+            throw DirectoryFailures.noLinks(target, e);
         } catch (FileSystemException e) {
             // link(2) returns EPERM if the file system does not support hard links.
             if (String.valueOf(e.getReason()).contains("Operation not permitted")) {
-                throw DirectoryFailures.noLinks(root, e);
+                throw DirectoryFailures.noLinks(target, e);
             }
             throw e;
         }

@@ -13,6 +13,7 @@ import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
@@ -23,6 +24,7 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -347,6 +349,17 @@ public record AutomationService(
             LOG.atWarn()
                     .addKeyValue("cluster", state.name())
                     .log("cannot rotate member logs: {}", String.valueOf(e));
+        }
+    }
+
+    /// Returns etcd's error if a healthy member of the view would deny a snapshot.
+    public Optional<String> snapshotsDenied(StoredClusterState state, ClusterView view)
+            throws InterruptedException {
+        try (var cluster = open(state)) {
+            return StatusService.snapshotsDenied(cluster, view, Cluster.PROBE_TIMEOUT);
+        } catch (IOException | OperatorException _) {
+            // An unreadable state has its own condition.
+            return Optional.empty();
         }
     }
 }

@@ -5,10 +5,12 @@ import dev.quorate.Stopwatch;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.LiveStatus.Probe;
+import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -132,7 +134,7 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
             var view = cluster.observeForStatus(TIMEOUT);
             var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
             return new Result(
-                    Optional.of(new Probe(view, certificates, checks(view))),
+                    Optional.of(new Probe(view, certificates, checks(cluster, view))),
                     view.answers().isEmpty()
                             ? Optional.of("no member is responding" + view.endpointProblem())
                             : Optional.empty(),
@@ -142,8 +144,10 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
         }
     }
 
-    private static ClusterFacts.Checks checks(ClusterView view) {
+    private static ClusterFacts.Checks checks(Cluster cluster, ClusterView view)
+            throws InterruptedException {
         return new ClusterFacts.Checks(
-                view.quorumInDoubt() && ProcessorTime.SYSTEM.starved(), Optional.empty());
+                view.hasLateProbe() && ProcessorTime.SYSTEM.starved(),
+                StatusService.snapshotsDenied(cluster, view, TIMEOUT));
     }
 }

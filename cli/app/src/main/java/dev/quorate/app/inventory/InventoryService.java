@@ -92,7 +92,10 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
     /// Returns the current lineage if the cluster lost all or part of the history before it.
     public Optional<CurrentLineage> afterLostHistory() throws IOException {
         return CurrentLineage.read(cluster.state())
-                .filter(lineage -> lineage.lost().isPresent() || lineage.previous().isPresent());
+                .filter(lineage ->
+                        lineage.lost().isPresent()
+                                || lineage.previous().isPresent()
+                                || lineage.unverified().isPresent());
     }
 
     /// Returns the mismatches in the last scan that no operator has accepted.

@@ -276,6 +276,9 @@ public final class InPlacePlanner implements Closeable {
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version, binaries.installer()));
         requireBinaries(version);
+        if (view.answers().isEmpty() && !cluster.stored().backup().escrow().isEmpty()) {
+            sources.outdatedStateNote(cluster).ifPresent(notes::add);
+        }
         // The age of a snapshot file's data is unknown. An undo returns to the start of the last
         // restore.
         var point = restore.point();

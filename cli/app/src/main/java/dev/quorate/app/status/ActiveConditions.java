@@ -6,6 +6,7 @@ import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,6 +33,17 @@ public record ActiveConditions(int format, List<Condition> conditions) {
                         each.reason() == Condition.Reason.STORE_UNREACHABLE
                                 || each.reason() == Condition.Reason.CLOCK_SKEW)
                 .findFirst();
+    }
+
+    /// Adds to the result of a store probe when the daemon first reported it.
+    public static Optional<Condition> continuing(
+            StoredClusterState state, Optional<Condition> probed) throws IOException {
+        if (probed.isEmpty()) {
+            return probed;
+        }
+        Optional<Instant> since =
+                store(state).filter(probed.get()::isSameFinding).flatMap(Condition::since);
+        return Optional.of(since.map(probed.get()::withSince).orElse(probed.get()));
     }
 
     private static StateRecord<ActiveConditions> file(StoredClusterState state) {

@@ -73,9 +73,11 @@ record Diagnoser(Cluster cluster, ClusterView view) {
         // Recording a member ID is bookkeeping, not a repair.
         boolean repairsNothing =
                 preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
+        // Neither a pause nor a member with other settings keeps `cluster apply` from repairing.
         if (repairsNothing
                 && preview.end() instanceof Refuse refuse
-                && refuse.code() != ErrorCode.PAUSED) {
+                && refuse.code() != ErrorCode.PAUSED
+                && refuse.code() != ErrorCode.DRIFT) {
             return Optional.of(refuse.remedy());
         }
         return Optional.empty();

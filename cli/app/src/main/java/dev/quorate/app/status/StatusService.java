@@ -70,15 +70,15 @@ public record StatusService(
         var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
         var checks =
                 new ClusterFacts.Checks(
-                        view.quorumInDoubt() && processor.starved(),
+                        view.hasLateProbe() && processor.starved(),
                         snapshotsDenied(cluster, view, timeout));
         return status(cluster, new LiveStatus.Probe(view, certificates, checks), indexes);
     }
 
-    /// HashKV needs the same permission as a snapshot
-    /// (`server/etcdserver/api/v3rpc/maintenance.go`, 3.4 to 3.7). etcd rejects a future revision
-    /// after that check, and before it reads any data.
-    private static Optional<String> snapshotsDenied(
+    /// Returns etcd's error if it would deny a snapshot. HashKV needs the same permission as a
+    /// snapshot (`server/etcdserver/api/v3rpc/maintenance.go`, 3.4 to 3.7). etcd rejects a future
+    /// revision after that check, and before it reads any data.
+    public static Optional<String> snapshotsDenied(
             Cluster cluster, ClusterView view, Duration timeout) throws InterruptedException {
         Optional<MemberView> member =
                 view.voters().stream().filter(MemberView::healthy).findFirst();

@@ -40,7 +40,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
                 "Time of the last scheduled snapshot attempt or manual snapshot",
                 Stream.concat(scheduled, sample.backup().map(LatestBackup::takenAt).stream())
                         .max(Comparator.naturalOrder()));
-        var objectives = sample.probe().map(probe -> probe.spec().objectives());
+        var objectives = stored.recovery().map(recovery -> recovery.spec().objectives());
         series.gauge(
                 "quorate_rpo_objective_seconds",
                 "RPO objective in the spec",

@@ -46,6 +46,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,6 +60,9 @@ public final class ClusterCollector implements ReconcileListener {
 
     /// Without a probe, an idle cluster would notice a store outage only at its next snapshot.
     public static final Duration STORE_PROBE_INTERVAL = Duration.ofSeconds(15);
+
+    /// Each check of Quorate's permissions needs a TLS handshake, and may need a login.
+    public static final Duration ACCESS_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterCollector.class);
 
@@ -87,6 +91,7 @@ public final class ClusterCollector implements ReconcileListener {
     private final StoredClusterState state;
     private final InstantSource clock;
     private final MonotonicClock monotonic;
+    private final ProcessorTime processor;
     private final DistributionDataPoint probeDurations;
     private final Map<String, Long> decisions = new TreeMap<>();
     private Optional<ClusterSample.Probe> probe = Optional.empty();
@@ -112,12 +117,14 @@ public final class ClusterCollector implements ReconcileListener {
             StoredClusterState state,
             InstantSource clock,
             MonotonicClock monotonic,
+            ProcessorTime processor,
             DistributionDataPoint probeDurations) {
         this.probeDurations = probeDurations;
         this.state = state;
         this.clock = clock;
         this.since = clock.instant();
         this.monotonic = monotonic;
+        this.processor = processor;
         this.sinceStoreProbe = Stopwatch.start(monotonic);
         this.sinceProgress = Stopwatch.start(monotonic);
         this.sinceMonitored = Stopwatch.start(monotonic);
@@ -143,9 +150,9 @@ public final class ClusterCollector implements ReconcileListener {
                 due() || !spec.can(Capability.ISSUE_CERTIFICATES)
                         ? readCertificates(spec)
                         : certificates();
-        boolean starved = view.quorumInDoubt() && ProcessorTime.SYSTEM.starved();
+        boolean starved = view.hasLateProbe() && processor.starved();
         synchronized (this) {
-            checks = new ClusterFacts.Checks(starved, Optional.empty());
+            checks = new ClusterFacts.Checks(starved, checks.snapshotsDenied());
             probe = Optional.of(new ClusterSample.Probe(spec, view));
             probeOutdated = false;
             certificates = read;
@@ -234,6 +241,11 @@ public final class ClusterCollector implements ReconcileListener {
                                 "cannot use the backup store of %s: %s".formatted(name, text)));
     }
 
+    /// Records etcd's error if it would deny a snapshot.
+    public synchronized void accessChecked(Optional<String> denied) {
+        checks = new ClusterFacts.Checks(checks.starved(), denied);
+    }
+
     /// Records the result of a backup store probe.
     public synchronized void storeProbed(StoreProbeResult result) {
         store = Optional.of(result);
@@ -320,7 +332,10 @@ public final class ClusterCollector implements ReconcileListener {
                         .toList();
         return notMonitored(reported)
                 .map(added -> with(active, added))
-                .or(() -> probeOutdated ? lastProbe().map(_ -> known) : probedConditions());
+                .or(() ->
+                        probeOutdated
+                                ? lastProbe().map(_ -> known)
+                                : probedConditions().map(found -> withUnobserved(found, active)));
     }
 
     /// Returns what notifications say besides the conditions, or empty before the first probe.
@@ -347,6 +362,23 @@ public final class ClusterCollector implements ReconcileListener {
                                                 FactReader.backups(
                                                         state, last.spec(), true, clock)),
                                 Optional.empty()));
+    }
+
+    /// A starved daemon cannot tell whether an outage has ended.
+    private static List<Condition> withUnobserved(List<Condition> found, List<Condition> active) {
+        if (StatusRules.observed(found)) {
+            return found;
+        }
+        var all = new ArrayList<>(found);
+        for (Condition earlier : active) {
+            boolean needsProbe =
+                    earlier.type() == Condition.Type.AVAILABILITY
+                            || earlier.type() == Condition.Type.REDUNDANCY;
+            if (needsProbe && found.stream().noneMatch(earlier::isSameFinding)) {
+                all.add(earlier);
+            }
+        }
+        return all;
     }
 
     private State lifecycle() {
@@ -403,7 +435,7 @@ public final class ClusterCollector implements ReconcileListener {
         var failure =
                 probed.isEmpty()
                         ? ActiveConditions.store(state)
-                        : probed.get().condition(state.name());
+                        : ActiveConditions.continuing(state, probed.get().condition(state.name()));
         ClusterFacts facts =
                 FactReader.inDaemon(state, since, live().orElseThrow(), recovery, failure);
         return Optional.of(StatusRules.conditions(facts));

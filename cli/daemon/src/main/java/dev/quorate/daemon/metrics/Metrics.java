@@ -1,6 +1,7 @@
 package dev.quorate.daemon.metrics;
 
 import dev.quorate.MonotonicClock;
+import dev.quorate.ProcessorTime;
 import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.app.automation.RemoteProbes;
@@ -37,6 +38,7 @@ public final class Metrics implements LiveStatus.Probes {
     private final String version;
     private final InstantSource clock;
     private final MonotonicClock monotonic;
+    private final ProcessorTime processor;
     private final Map<String, ClusterCollector> clusters = new ConcurrentSkipListMap<>();
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final Histogram probeDurations =
@@ -60,11 +62,16 @@ public final class Metrics implements LiveStatus.Probes {
     public record Check(boolean ok, String text) {}
 
     public Metrics(String version, InstantSource clock) {
-        this(version, clock, MonotonicClock.SYSTEM);
+        this(version, clock, MonotonicClock.SYSTEM, ProcessorTime.SYSTEM);
     }
 
     /// @param monotonic measures the timeouts, which a jump of `clock` must not end
-    Metrics(String version, InstantSource clock, MonotonicClock monotonic) {
+    Metrics(
+            String version,
+            InstantSource clock,
+            MonotonicClock monotonic,
+            ProcessorTime processor) {
+        this.processor = processor;
         this.version = version;
         this.clock = clock;
         this.heartbeatAt = clock.instant();
@@ -78,7 +85,11 @@ public final class Metrics implements LiveStatus.Probes {
     public ClusterCollector register(StoredClusterState state) {
         var collector =
                 new ClusterCollector(
-                        state, clock, monotonic, probeDurations.labelValues(state.name()));
+                        state,
+                        clock,
+                        monotonic,
+                        processor,
+                        probeDurations.labelValues(state.name()));
         clusters.put(state.name(), collector);
         return collector;
     }

@@ -25,6 +25,7 @@ import java.util.Optional;
 class ClusterCollectorTest {
     private Instant now = ClusterFixture.NOW;
     private Duration elapsed = Duration.ZERO;
+    private boolean starved;
     private ClusterFixture cluster;
     private ClusterCollector collector;
     private List<Condition> active = List.of();
@@ -38,7 +39,7 @@ class ClusterCollectorTest {
     }
 
     private Metrics newMetrics() {
-        return new Metrics("1", () -> now, () -> elapsed.toNanos());
+        return new Metrics("1", () -> now, () -> elapsed.toNanos(), () -> starved);
     }
 
     private void probe(int serving) {
@@ -161,5 +162,25 @@ class ClusterCollectorTest {
         assertThat(metrics.health().ok()).isTrue();
         assertThat(metrics.stalled()).isFalse();
         assertThat(after(45)).contains(Reason.STORE_UNREACHABLE);
+    }
+
+    @Test
+    void starvationEndsNoOutage() {
+        starved = true;
+        collector.observed(cluster.spec(), cluster.timedOutView(), Duration.ZERO);
+
+        assertThat(after(2)).contains(Reason.MANAGER_STARVED, Reason.QUORUM_LOST);
+        probe(3);
+        assertThat(after(2)).doesNotContain(Reason.MANAGER_STARVED, Reason.QUORUM_LOST);
+    }
+
+    @Test
+    void deniedSnapshotsAreReportedUntilTheNextCheck() {
+        collector.accessChecked(Optional.of("permission denied"));
+        probe(3);
+
+        assertThat(after(2)).contains(Reason.BACKUPS_DENIED);
+        collector.accessChecked(Optional.empty());
+        assertThat(after(2)).doesNotContain(Reason.BACKUPS_DENIED);
     }
 }

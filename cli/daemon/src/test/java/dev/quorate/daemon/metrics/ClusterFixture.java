@@ -5,6 +5,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
@@ -201,6 +202,23 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
                                 "memberID:1 alarm:NOSPACE ",
                                 "memberID:9 alarm:CORRUPT ",
                                 "alarm:CORRUPT ")));
+    }
+
+    ClusterView timedOutView() {
+        var late = new ProbeResult.NoResponse("deadline exceeded", EtcdException.Kind.DEADLINE);
+        List<HostView> hosts =
+                healthyView().hosts().stream()
+                        .map(host ->
+                                new HostView(
+                                        host.spec(),
+                                        true,
+                                        host.identity(),
+                                        host.runningSince(),
+                                        host.data(),
+                                        Optional.empty(),
+                                        late))
+                        .toList();
+        return new ClusterView(NOW.plusSeconds(30), Optional.empty(), hosts);
     }
 
     private HostView crashed(HostSpec host, int index) {

@@ -36,7 +36,12 @@ class MetricsRoutesTest {
 
     @BeforeEach
     void serve() throws IOException {
-        metrics = new Metrics("1.2.3", () -> now, () -> ClusterFixture.NOW.until(now).toNanos());
+        metrics =
+                new Metrics(
+                        "1.2.3",
+                        () -> now,
+                        () -> ClusterFixture.NOW.until(now).toNanos(),
+                        () -> false);
         server = Scrape.serve(metrics, root);
     }
 

@@ -172,7 +172,8 @@ public final class GrpcEtcd implements Etcd {
                             .call(MaintenanceGrpc.getHashKVMethod(), request, within(deadline));
             return ResponseMapper.hash(response, revision);
         } catch (StatusException e) {
-            throw GrpcFailures.of(endpoint, "HashKV at revision " + revision, deadline, e);
+            String call = revision == Long.MAX_VALUE ? "HashKV" : "HashKV at revision " + revision;
+            throw GrpcFailures.of(endpoint, call, deadline, e);
         }
     }
 

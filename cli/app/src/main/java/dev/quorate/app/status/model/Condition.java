@@ -182,6 +182,11 @@ public record Condition(
         return new Condition(type, reason, other, subject, message, since, remedy);
     }
 
+    /// Ignores the message, which may contain an age or a changing error.
+    public boolean isSameFinding(Condition other) {
+        return reason == other.reason && subject.equals(other.subject);
+    }
+
     public boolean needsAttention() {
         return severity != Severity.INFO;
     }

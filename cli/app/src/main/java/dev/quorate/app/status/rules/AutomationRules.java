@@ -7,7 +7,6 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.spec.ClusterSpec;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -44,14 +43,13 @@ public final class AutomationRules {
     }
 
     /// Once a daemon has stopped, nothing stores new writes, or notices a rollback or a deleted
-    /// backup.
+    /// backup. Without an archive, cron may take the snapshots instead.
     static Optional<Condition> noDaemon(ClusterFacts facts) {
         String missing =
                 facts.can(Capability.CHANGE_MEMBERS)
                         ? "no automatic repair, scheduled backups or archiving"
                         : "no scheduled backups or archiving";
-        ClusterSpec.BackupSettings backup = facts.spec().backup();
-        boolean protects = backup.archive().isPresent() || backup.snapshots().isPresent();
+        boolean archives = facts.spec().backup().archive().isPresent();
         DaemonState state = facts.manager().daemonState();
         if (state == DaemonState.RUNNING) {
             return Optional.empty();
@@ -68,7 +66,7 @@ public final class AutomationRules {
                                             .formatted(pid)));
         }
         Reason reason =
-                state == DaemonState.STOPPED && protects
+                state == DaemonState.STOPPED && archives
                         ? Reason.DAEMON_STOPPED
                         : Reason.DAEMON_NOT_RUNNING;
         return Optional.of(

@@ -216,16 +216,27 @@ final class IntegrityRules {
     }
 
     static Optional<Condition> continuityUnverified(ClusterFacts facts) {
+        Optional<CurrentLineage.Unverified> doubt =
+                facts.history().lineage().flatMap(lineage -> lineage.unverifiedAt(facts.now()));
+        if (doubt.isEmpty()) {
+            return Optional.empty();
+        }
+        String window = "quorate backup window -c " + facts.name();
+        Condition found =
+                Condition.of(Reason.CONTINUITY_UNVERIFIED, doubt.get().message())
+                        .withSince(doubt.get().at())
+                        .withRemedy(window);
         // Without an archive, this is normal for a cluster that is compacted between snapshots.
-        Severity severity =
-                facts.spec().backup().archive().isPresent() ? Severity.WARNING : Severity.INFO;
-        return facts.history()
-                .lineage()
-                .flatMap(lineage -> lineage.unverifiedAt(facts.now()))
-                .map(last ->
-                        Condition.of(Reason.CONTINUITY_UNVERIFIED, last.message())
-                                .withSeverity(severity)
-                                .withSince(last.at())
-                                .withRemedy("quorate backup window -c " + facts.name()));
+        if (facts.spec().backup().archive().isEmpty()) {
+            return Optional.of(found.withSeverity(Severity.INFO));
+        }
+        if (doubt.get().archivedRevision().isEmpty()) {
+            return Optional.of(found);
+        }
+        return Optional.of(
+                found.withSeverity(Severity.DEGRADED)
+                        .withRemedy(
+                                "%s\nquorate backup accept-loss -c %s  # if the owner has not rolled the data back"
+                                        .formatted(window, facts.name())));
     }
 }

@@ -50,7 +50,7 @@ final class ProtectionRules {
         BackupStatus backups = facts.backups();
         boolean hadBackup = facts.store().lastBackup().isPresent();
         boolean overdue =
-                backups.nextRun(JobType.SNAPSHOT).isPresent()
+                facts.spec().backup().snapshots().isPresent()
                         && backups.createdAt().plus(FIRST_BACKUP_WAIT).isBefore(facts.now());
         if (backups.newest().isPresent()
                 || !(hadBackup || overdue)
@@ -63,7 +63,7 @@ final class ProtectionRules {
                                 + " suspect"
                         : "no restore point is known: no backup was taken";
         return Optional.of(
-                Condition.of(Reason.NO_RESTORE_POINT, message).withRemedy(backUp(facts)));
+                Condition.of(Reason.NO_RESTORE_POINT, message).withRemedy(backUpOnSchedule(facts)));
     }
 
     static Optional<Condition> restoredWithoutBackup(ClusterFacts facts) {
@@ -103,6 +103,9 @@ final class ProtectionRules {
         if (archive.isEmpty() || daemon.isEmpty() || facts.record().state() != State.ACTIVE) {
             return Optional.empty();
         }
+        if (archiveIsBeginning(facts.backups())) {
+            return Optional.empty();
+        }
         Instant expected =
                 Collections.max(List.of(daemon.get().since(), facts.record().createdAt()));
         Instant archived = facts.backups().archivedUntil().orElse(expected);
@@ -126,6 +129,14 @@ final class ProtectionRules {
                         .withRemedy(archiveStatus(facts)));
     }
 
+    /// The archive may just have been enabled, and its first snapshot may take minutes.
+    private static boolean archiveIsBeginning(BackupStatus backups) {
+        return backups.archivedUntil().isEmpty()
+                && backups.daemonRunning()
+                && backups.archiveProblem().isEmpty()
+                && (backups.archiver().isEmpty() || backups.archiving());
+    }
+
     /// Applies with or without a daemon. One missed backup is only a warning of its job.
     static Optional<Condition> backupOverdue(ClusterFacts facts) {
         BackupStatus backups = facts.backups();
@@ -147,7 +158,7 @@ final class ProtectionRules {
                                 "the newest known restore point is %s old, and two scheduled backups are missing"
                                         .formatted(Text.age(backups.rpo())))
                         .withSince(overdue.get())
-                        .withRemedy(backUp(facts)));
+                        .withRemedy(backUpOnSchedule(facts)));
     }
 
     static Optional<Condition> archiveFailing(ClusterFacts facts) {
@@ -216,6 +227,19 @@ final class ProtectionRules {
                         Condition.of(Reason.DRILL_FAILED, "the last drill failed: " + problem)
                                 .withSince(drill.orElseThrow().at())
                                 .withRemedy("quorate dr status -c " + facts.name()));
+    }
+
+    /// Also removes the reason why the schedule takes no backup.
+    private static String backUpOnSchedule(ClusterFacts facts) {
+        if (facts.spec().backup().snapshots().isEmpty()) {
+            return backUp(facts);
+        }
+        if (facts.backups().nextRun(JobType.SNAPSHOT).isEmpty()) {
+            return "%s\nquorate backup schedule resume snapshot -c %s  # the schedule is paused"
+                    .formatted(backUp(facts), facts.name());
+        }
+
+        return backUp(facts);
     }
 
     private static String backUp(ClusterFacts facts) {

@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
@@ -35,10 +36,22 @@ public final class StoreRules {
     /// The limit of the alert QuorateClockSkew. The store reports whole seconds.
     private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(2);
 
+    /// Longer than a restart of the store.
+    private static final Duration OUTAGE_MAX = Duration.ofMinutes(2);
+
     private StoreRules() {}
 
     static Optional<Condition> probe(ClusterFacts facts) {
-        return facts.store().probe();
+        Optional<Condition> found = facts.store().probe();
+        if (found.isEmpty() || found.get().reason() != Reason.STORE_UNREACHABLE) {
+            return found;
+        }
+        // The archive of an idle cluster is never behind, but no restore would work.
+        Instant since = found.get().since().orElse(facts.now());
+        if (facts.now().isAfter(since.plus(OUTAGE_MAX))) {
+            return Optional.of(found.get().withSeverity(Condition.Severity.DEGRADED));
+        }
+        return found;
     }
 
     /// Returns the condition for a failed probe of the backup store.
