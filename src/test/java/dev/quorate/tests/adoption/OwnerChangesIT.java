@@ -399,7 +399,7 @@ class OwnerChangesIT {
                     "the metric",
                     prod::metrics,
                     text ->
-                            Pattern.compile("type=\"HistoryLost\".* 1(.0)?\n")
+                            Pattern.compile("reason=\"HistoryLost\".* 1(.0)?\n")
                                     .matcher(text)
                                     .find());
             prod.assertArchivesWrites();
