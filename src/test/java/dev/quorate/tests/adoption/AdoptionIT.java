@@ -389,7 +389,15 @@ class AdoptionIT {
             prod.status().expect(0);
 
             assertThat(state(etcd)).isEqualTo(before);
-            assertThat(metric(etcd, calls("HashKV"))).as("one per snapshot").isEqualTo(backups());
+            // Status tests its permission with a future revision, which etcd rejects without
+            // hashing.
+            long rejected =
+                    metric(
+                            etcd,
+                            "grpc_server_handled_total\\{grpc_code=\"OutOfRange\",grpc_method=\"HashKV\"[^}]*}");
+            assertThat(metric(etcd, calls("HashKV")) - rejected)
+                    .as("one per snapshot")
+                    .isEqualTo(backups());
 
             etcd.etcdctl("del", "key");
             quorate.succeed(

@@ -419,6 +419,9 @@ class OwnerChangesIT {
 
             assertThat(prod.live()).isEqualTo(data);
             prod.assertArchivesWrites();
+            // The restore has discarded the writes to the empty cluster.
+            await("the end of the loss", prod::status, status -> status.exitCode() == 3);
+            quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
             await(
                     "the end of the conditions",
                     prod::status,

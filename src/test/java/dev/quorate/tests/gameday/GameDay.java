@@ -200,6 +200,15 @@ public final class GameDay implements AutoCloseable {
         };
     }
 
+    /// Returns the command that the operator has saved for the loss of the manager.
+    public String recoverManager() {
+        return "dr recover-manager --store %s --identity %s --trust %s"
+                .formatted(
+                        knowledge.get("--store URL"),
+                        knowledge.get("recover-manager --identity FILE"),
+                        knowledge.get("--trust FINGERPRINT"));
+    }
+
     public String identity() {
         return scenario.encrypted() ? " --identity " + identity : "";
     }

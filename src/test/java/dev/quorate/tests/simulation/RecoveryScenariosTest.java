@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Site;
 
 import org.junit.jupiter.api.Test;
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 
@@ -272,6 +274,86 @@ class RecoveryScenariosTest {
 
             assertThat(story.expect("HEALTHY").path("members").findValuesAsString("version"))
                     .containsOnly("3.7.3");
+        });
+    }
+
+    @Test
+    void managerRecoveryRefusesAnExistingStateAndAMissingEscrow() throws IOException {
+        Story.play(story -> {
+            String recover = story.day.recoverManager();
+            assertThat(story.run(recover).expect(6).err()).contains("already has state");
+            story.deployment.manager.loseState();
+            Path folder = story.deployment.store().resolve("prod");
+
+            Files.writeString(folder.resolve("escrow.age"), "damaged");
+            assertThat(story.run(recover).expect(13).err()).contains("cannot use prod/escrow.age");
+            Files.delete(folder.resolve("escrow.age"));
+            assertThat(story.run(recover).expect(5).err()).contains("there is no escrow");
+            Directories.delete(folder);
+            assertThat(story.run(recover).expect(5).err()).contains("no cluster prod");
+        });
+    }
+
+    @Test
+    void replayedEscrowIsReportedAndRemovesNoMember() throws IOException {
+        Story.play(story -> {
+            Path escrow = story.deployment.store().resolve("prod/escrow.age");
+            byte[] old = Files.readAllBytes(escrow);
+            story.run("cluster scale 5").expect(0);
+            story.run("cluster upgrade 3.7.3").expect(0);
+            story.deployment.manager.loseState();
+            Files.write(escrow, old);
+
+            assertThat(story.run(story.day.recoverManager()).toString())
+                    .contains("replaced with an older copy");
+
+            story.run("cluster apply").expect(0);
+            assertThat(story.deployment.serving()).hasSize(5);
+        });
+    }
+
+    @Test
+    void namedSourceMustBeUsableAndIsUsed() throws IOException {
+        Story.play(story -> {
+            story.backUp();
+            Set<String> latest = story.keys();
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+
+            assertThat(story.run("dr recover-quorum --from prod-1").err())
+                    .contains("error: ", "the data is missing");
+            assertThat(story.run("dr recover-quorum --from prod-3 --dry-run").expect(0).err())
+                    .contains("from prod-3");
+            story.run("dr recover-quorum --from backup").expect(0);
+
+            assertThat(story.keys().containsAll(latest)).isFalse();
+            story.run("restore undo").expect(0);
+            assertThat(story.keys()).containsAll(latest);
+        });
+    }
+
+    @Test
+    void repeatedRestoreSaysThatItHasAlreadyRun() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            story.run(restore).expect(0);
+
+            assertThat(story.run(restore + " --dry-run").expect(0).err())
+                    .contains("The same restore began");
+        });
+    }
+
+    @Test
+    void restoreFromAnOutdatedStateWarnsBeforeItsPrompt() throws IOException {
+        Story.play(story -> {
+            Path copy = story.deployment.root.resolve("copy");
+            story.deployment.manager.copyState(copy);
+            story.run("cluster scale 5").expect(0);
+            story.deployment.manager.rollBackState(copy);
+            story.deployment.serving().forEach(host -> story.deployment.wipe(host, true));
+
+            assertThat(story.run("dr recover-quorum --dry-run").err())
+                    .contains("The store has a newer escrow");
         });
     }
 }

@@ -2,17 +2,21 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.tests.fixture.Directories;
 
 import org.junit.jupiter.api.Test;
 
+import tools.jackson.databind.JsonNode;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 
 /// Tests that HEALTHY means healthy and protected, with no objective in the spec.
 class StatusScenariosTest {
@@ -322,6 +326,82 @@ class StatusScenariosTest {
             story.day.recover();
 
             assertThat(story.deployment.serving()).hasSize(5);
+        });
+    }
+
+    @Test
+    void listsShowEachClusterAndItsDaemon() throws IOException {
+        Story.play(story -> {
+            assertThat(
+                            story.deployment
+                                    .manager
+                                    .execute(List.of("daemon", "status", "-o", "json"))
+                                    .json()
+                                    .path("running")
+                                    .asBoolean())
+                    .isFalse();
+            story.deployment.manager.startDaemon();
+            assertThat(story.deployment.manager.execute(List.of("daemon", "status")).out())
+                    .contains("prod", "running");
+            assertThat(story.day.succeed("cluster list").out()).contains("HEALTHY");
+
+            story.run("cluster destroy --wait").expect(0);
+
+            assertThat(story.day.succeed("cluster list").out()).doesNotContain("prod ");
+            assertThat(story.day.succeed("cluster list --all").out()).contains("DESTROYED");
+        });
+    }
+
+    @Test
+    void interruptedDestroyOffersBothWaysOut() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.plan(8, ModelProgram::kill);
+            story.run("cluster destroy").expect(137);
+
+            assertThat(story.run("cluster status").err())
+                    .contains("# finish it", "# or keep the cluster");
+        });
+    }
+
+    @Test
+    void pauseMaintenanceAndAStoppedMemberAreNamed() throws IOException {
+        Story.play(story -> {
+            story.run("cluster pause --reason audit").expect(0);
+            story.run("member maintenance prod-2 --for 1h").expect(0);
+            story.run("member stop prod-2").expect(0);
+
+            JsonNode status = story.expect("DEGRADED", "MemberUnhealthy", "NoFailureTolerance");
+
+            assertThat(status.path("conditions").findValuesAsString("reason"))
+                    .contains("RepairPaused", "MemberInMaintenance");
+            assertThat(status.path("next").asString()).contains("member start prod-2");
+        });
+    }
+
+    @Test
+    void adoptedClusterIsNeverToldToChangeItsMembers() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+
+            story.deployment.site.kill(3);
+            story.deployment.pass(5);
+            assertThat(story.run("cluster status").expect(3).err())
+                    .doesNotContain("quorate member");
+            story.deployment.site.kill(2);
+            story.deployment.pass(5);
+            assertThat(story.run("cluster status").expect(4).err())
+                    .contains("dr runbook")
+                    .doesNotContain("quorate member");
+        });
+    }
+
+    @Test
+    void twoVotersAreDegraded() throws IOException {
+        Story.play(story -> {
+            story.run("member remove prod-3").expect(3);
+
+            assertThat(story.expect("DEGRADED", "MembersMissing").path("next").asString())
+                    .contains("cluster scale 3");
         });
     }
 
