@@ -69,7 +69,9 @@ class OutdatedStateIT {
         rollBackState(cluster);
 
         var status = cluster.status();
-        assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
+        // The members are healthy, but this state knows no backup of their data.
+        assertThat(status.path("conditions").findValuesAsString("reason"))
+                .containsExactly("NoRestorePoint", "DaemonNotRunning");
         assertThat(status.path("lineage")).isEqualTo(lineage);
         assertThat(run("restore undo -c dev --confirm dev").expect(0).err())
                 .contains("Discards   every write since the last restore");
