@@ -217,7 +217,7 @@ class RunbookIT {
 
         void loseQuorum() throws Exception {
             var lost = section("Quorum is lost");
-            assertThat(lost).hasSize(7);
+            assertThat(lost).hasSize(8);
             MemberProcess.under(members()).subList(0, 2).forEach(MemberProcess::kill);
             execute(lost.get(0));
             awaitHealthy();
@@ -229,7 +229,10 @@ class RunbookIT {
             // The next commands restore into a new cluster, as an alternative to this one.
             execute(Stream.concat(lost.get(1).stream(), Stream.of("--dry-run")).toList());
             lost.subList(2, 5).forEach(this::execute);
-            assertThat(execute(lost.get(5))).contains("ETCDCTL_ENDPOINTS");
+            assertThat(execute(lost.get(5))).contains("https://127.0.0.1:");
+            var issue = new ArrayList<>(lost.get(6));
+            Collections.replaceAll(issue, "app-certs", root.resolve("app-certs").toString());
+            assertThat(execute(issue)).contains("app-certs/key.pem");
             expectKey(fixture.quorate, "dev-new", "app/2");
             destroy(fixture.quorate, "dev-new");
         }

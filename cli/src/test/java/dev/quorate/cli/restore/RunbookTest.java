@@ -48,7 +48,10 @@ class RunbookTest {
         var lost = book.substring(book.indexOf("## Quorum is lost"), book.indexOf("## Data was"));
 
         assertThat(lost.lines().filter(line -> line.startsWith("quorate ")))
-                .endsWith("quorate cluster env -c dev-new", "quorate cluster destroy dev");
+                .endsWith(
+                        "quorate cluster endpoints -c dev-new",
+                        "quorate certs issue app --out app-certs -c dev-new",
+                        "quorate cluster destroy dev");
     }
 
     /// A cluster has an even number of voters between two single-member changes.
