@@ -13,6 +13,11 @@
     <description>CAs, leaf certificates and TLS handshake probes.</description>
 
     <dependencies>
+        <dependency>
+            <groupId>dev.quorate</groupId>
+            <artifactId>quorate-base</artifactId>
+            <version>${project.version}</version>
+        </dependency>
         <!-- Writes X.509 certificates; the JDK can only read them. -->
         <dependency>
             <groupId>org.bouncycastle</groupId>

@@ -235,6 +235,11 @@
             <dependencies>
                 <dependency>
                     <groupId>dev.quorate</groupId>
+                    <artifactId>quorate-base</artifactId>
+                    <version>${project.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>dev.quorate</groupId>
                     <artifactId>quorate-certs</artifactId>
                     <version>${project.version}</version>
                 </dependency>

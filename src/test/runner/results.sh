@@ -20,7 +20,7 @@ class_results() {
         if (suite == "tests") suite = part[4]
         if (suite == "manager") suite = "etcd-manager"
         if (suite == "web") suite = "daemon"
-        if (suite == "io" || last == 3) suite = "certs"
+        if (suite == "io" || last == 3) suite = "base"
         print suite, part[last], attribute("time"), attribute("tests"), attribute("failures") + attribute("errors"), attribute("skipped")
     }'
 }

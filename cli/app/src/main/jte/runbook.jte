@@ -1,6 +1,6 @@
 @import dev.quorate.manager.spec.Capability
 @import dev.quorate.Text
-@import dev.quorate.backup.inspect.ShellText
+@import dev.quorate.ShellText
 @import java.time.Duration
 @param Runbook book
 !{var facts = book.facts();}

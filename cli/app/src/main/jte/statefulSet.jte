@@ -1,4 +1,4 @@
-@import dev.quorate.backup.inspect.ShellText
+@import dev.quorate.ShellText
 @import dev.quorate.manager.spec.StatefulSetSpec
 @import dev.quorate.restore.statefulset.StatefulSetApi
 @param Runbook book

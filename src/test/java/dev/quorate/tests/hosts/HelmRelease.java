@@ -3,7 +3,7 @@ package dev.quorate.tests.hosts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.tests.fixture.CommandRun;
 
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.quorate.tests.hosts;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.MinioServer;
 

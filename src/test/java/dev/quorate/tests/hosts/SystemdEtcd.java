@@ -2,7 +2,7 @@ package dev.quorate.tests.hosts;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.CommandRun;

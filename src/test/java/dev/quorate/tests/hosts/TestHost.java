@@ -2,7 +2,7 @@ package dev.quorate.tests.hosts;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.tests.fixture.CommandRun;
 
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.quorate.tests.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.hosts.TestHost;
 

@@ -3,7 +3,7 @@ package dev.quorate.tests.installation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.tests.fixture.CondaProgram;
 import dev.quorate.tests.hosts.Workstation;

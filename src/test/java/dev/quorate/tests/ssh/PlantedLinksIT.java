@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.app.host.DataProcedure;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostScript;
 import dev.quorate.tests.hosts.Workstation;

@@ -9,7 +9,7 @@ import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
 import dev.quorate.backup.snapshot.SnapshotFile;

@@ -1,5 +1,6 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.SnapshotContents.Group;
 import dev.quorate.backup.inspect.SnapshotContents.LargeKey;
 import dev.quorate.backup.snapshot.SnapshotFile;

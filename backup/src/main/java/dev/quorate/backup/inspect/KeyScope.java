@@ -1,5 +1,6 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.KeyText;
 import java.util.Arrays;
 import java.util.List;
 

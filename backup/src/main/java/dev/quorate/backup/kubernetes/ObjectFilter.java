@@ -1,6 +1,6 @@
 package dev.quorate.backup.kubernetes;
 
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 
 import java.util.List;
 import java.util.Locale;

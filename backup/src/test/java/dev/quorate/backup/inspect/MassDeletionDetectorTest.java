@@ -1,5 +1,6 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.KeyText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,6 @@
 package dev.quorate.backup.inspect;
 
+import dev.quorate.KeyText;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.LineageManifest;

@@ -3,7 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.HistoryRangeOptions;

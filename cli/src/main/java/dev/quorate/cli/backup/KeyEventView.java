@@ -4,7 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.HistoryEntry;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;

@@ -7,7 +7,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.wiring.Services;
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.spec.value.StoreAddress;

@@ -2,7 +2,7 @@ package dev.quorate.cli.command;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.Errors;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.manager.plan.RestoreSuggestion;
 

@@ -2,7 +2,7 @@ package dev.quorate.cli.demo;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;

@@ -5,7 +5,7 @@ import dev.quorate.app.backup.KubeDeletionService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.HistoryOptions;

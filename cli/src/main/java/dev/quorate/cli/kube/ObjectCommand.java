@@ -6,7 +6,7 @@ import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectReport;
 import dev.quorate.app.kube.ObjectService;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.cli.command.BaseCommand;

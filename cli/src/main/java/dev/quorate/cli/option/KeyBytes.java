@@ -1,6 +1,6 @@
 package dev.quorate.cli.option;
 
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;

@@ -1,6 +1,6 @@
 package dev.quorate.cli.option;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillResult;
 import dev.quorate.backup.catalog.DrillRecord;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;

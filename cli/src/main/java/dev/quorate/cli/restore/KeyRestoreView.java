@@ -4,7 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.restore.KeyItem;
 import dev.quorate.app.restore.KeyRestoreResult;
 import dev.quorate.app.restore.KeyRestoreService;
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Format;
 import dev.quorate.restore.keys.BackupKey;

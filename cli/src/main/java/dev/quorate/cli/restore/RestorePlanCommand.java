@@ -3,7 +3,7 @@ package dev.quorate.cli.restore;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;

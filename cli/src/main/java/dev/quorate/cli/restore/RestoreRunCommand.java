@@ -6,7 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.app.restore.ManualRestore;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;

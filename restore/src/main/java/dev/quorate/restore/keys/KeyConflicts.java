@@ -1,6 +1,6 @@
 package dev.quorate.restore.keys;
 
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package dev.quorate.restore.kubeadm;
 
-import static dev.quorate.backup.inspect.ShellText.quoted;
+import static dev.quorate.ShellText.quoted;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;

@@ -4,7 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;

@@ -1,6 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 
 import java.util.List;
 import java.util.Optional;

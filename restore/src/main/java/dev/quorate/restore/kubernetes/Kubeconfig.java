@@ -3,7 +3,7 @@ package dev.quorate.restore.kubernetes;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.certs.Tls;
 
 import org.snakeyaml.engine.v2.api.Load;

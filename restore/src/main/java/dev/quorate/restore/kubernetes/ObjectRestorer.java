@@ -4,7 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 

@@ -1,6 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ObjectGuard;

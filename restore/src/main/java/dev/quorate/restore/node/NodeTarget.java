@@ -9,7 +9,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;

@@ -1,6 +1,6 @@
 package dev.quorate.restore.node;
 
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.KnownMembers;

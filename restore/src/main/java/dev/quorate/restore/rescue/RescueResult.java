@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.backup.kubernetes.ObjectKey;
 
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package dev.quorate.restore.statefulset;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.kubernetes.KubeClient.Response;

@@ -18,7 +18,7 @@ import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.CurrentLineage;

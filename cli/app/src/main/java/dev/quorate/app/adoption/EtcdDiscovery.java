@@ -4,7 +4,7 @@ import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.restore.external.ServerSettings;

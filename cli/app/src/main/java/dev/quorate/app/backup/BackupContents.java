@@ -2,7 +2,7 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.SnapshotContents;
 import dev.quorate.backup.snapshot.SnapshotState;
 

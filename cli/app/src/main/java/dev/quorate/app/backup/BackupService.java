@@ -23,7 +23,7 @@ import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.VerifyingKey;

@@ -6,7 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.copy.RepositoryCopy;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;

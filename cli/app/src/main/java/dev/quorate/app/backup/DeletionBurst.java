@@ -1,9 +1,9 @@
 package dev.quorate.app.backup;
 
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.MassDeletion;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.spec.value.DnsLabel;
 
 import java.time.Duration;

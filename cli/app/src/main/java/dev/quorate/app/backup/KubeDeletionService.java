@@ -6,7 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.RevisionRange;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.IncidentDetector;

@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.Clusters;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.spec.value.DnsLabel;

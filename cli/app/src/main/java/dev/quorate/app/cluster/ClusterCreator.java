@@ -12,7 +12,7 @@ import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;

@@ -4,7 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;

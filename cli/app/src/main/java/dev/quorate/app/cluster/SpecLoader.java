@@ -8,7 +8,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.host.HostsCheck;
 import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.UpgradePath;

@@ -1,6 +1,6 @@
 package dev.quorate.app.host;
 
-import static dev.quorate.backup.inspect.ShellText.quoted;
+import static dev.quorate.ShellText.quoted;
 
 import dev.quorate.manager.host.local.ScratchAccount;
 

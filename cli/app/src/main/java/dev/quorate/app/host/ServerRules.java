@@ -5,7 +5,7 @@ import static dev.quorate.app.host.CheckStatus.WARNING;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Text;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.release.IoErrorText;
 import dev.quorate.manager.release.Platform;

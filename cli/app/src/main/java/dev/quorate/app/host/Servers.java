@@ -3,7 +3,7 @@ package dev.quorate.app.host;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.app.Clusters;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;

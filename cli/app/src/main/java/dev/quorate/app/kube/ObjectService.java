@@ -13,7 +13,7 @@ import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.backup.inspect.RevisionRange;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.kubernetes.LabelSelector;

@@ -14,7 +14,7 @@ import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow;

@@ -10,7 +10,7 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.TemporaryDirectory;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;

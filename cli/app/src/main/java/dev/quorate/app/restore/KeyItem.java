@@ -1,6 +1,6 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.backup.inspect.KeyText;
+import dev.quorate.KeyText;
 import dev.quorate.restore.keys.BackupKey;
 
 import java.util.Base64;

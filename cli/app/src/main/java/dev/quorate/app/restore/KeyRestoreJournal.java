@@ -5,7 +5,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.UnlockedOperation;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.state.JournalEntry.Type;

@@ -8,7 +8,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.UnlockedOperation;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.restore.kubernetes.KubeClient;

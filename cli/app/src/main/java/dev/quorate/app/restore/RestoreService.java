@@ -18,7 +18,7 @@ import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;

@@ -15,7 +15,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.StoredHistory;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCursor;

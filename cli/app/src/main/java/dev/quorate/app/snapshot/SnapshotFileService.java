@@ -24,7 +24,7 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.Stores;

@@ -10,7 +10,7 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.app.status.model.SecondaryReport;
 import dev.quorate.backup.history.HistoryFindings;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.ArchiveWatermark;

@@ -1,7 +1,7 @@
 package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.plan.model.Decision.Refuse;

@@ -15,7 +15,7 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.app.status.ServiceStatus;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.ExternalCommand;

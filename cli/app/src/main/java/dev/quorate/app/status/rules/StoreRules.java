@@ -8,7 +8,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.SecondaryReport;
-import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.ShellText;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;

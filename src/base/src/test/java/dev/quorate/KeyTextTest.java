@@ -1,4 +1,4 @@
-package dev.quorate.backup.inspect;
+package dev.quorate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-/// Error types and text formatting that all modules share.
+/// Errors, remedies and text formatting that all modules share.
 @NullMarked
 package dev.quorate;
 

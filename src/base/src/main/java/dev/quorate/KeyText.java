@@ -1,4 +1,4 @@
-package dev.quorate.backup.inspect;
+package dev.quorate;
 
 import org.jspecify.annotations.Nullable;
 
