@@ -1,3 +1,5 @@
+@import dev.quorate.Remedy
+@import dev.quorate.Subcommand
 @import dev.quorate.Text
 @import java.util.List
 @import java.util.Locale
@@ -26,7 +28,7 @@
             @if(incident.coverage().isPresent())<p><strong>Backups:</strong> ${incident.coverage().get()}</p>@endif
             <%-- During an outage, the steps for mere warnings would push the members off the screen. --%>
             @if(condition.affectsHealth() || !status.incidents().getFirst().first().affectsHealth())
-              @template.command(incident.next().orElse(""))
+              @template.command(incident.next().orElse(Remedy.NONE))
             @endif
           </div>
         @endfor
@@ -37,7 +39,7 @@
         @for(var decision : decisions)
           <div class="notice stack">
             <p><strong>Automatic repair:</strong> ${Text.printable(decision.reason())} <small>${decision.label()}, since ${TimeRange.second(decision.since())}</small></p>
-            @template.command(status.unlisted(decision.remedy().orElse("")))
+            @template.command(status.unlisted(decision.remedy().orElse(Remedy.NONE)))
           </div>
         @endfor
       </section>
@@ -100,7 +102,7 @@
         </tbody>
       </table>
       @if(shown.size() < history.size())
-        @template.command("quorate cluster history " + entry.name() + "  # lists all " + history.size())
+        @template.command(Subcommand.CLUSTER_HISTORY.on(entry.name()).comment("lists all " + history.size()))
       @endif
     @endif
   </section>

@@ -1,10 +1,12 @@
+@import dev.quorate.Remedy
+@import dev.quorate.RemedyStep
 @import dev.quorate.Text
-@param String lines
-@for(var line : lines.lines().map(Text::printable).toList())
-  <%-- Some remedies are instructions and not commands. --%>
-  @if(line.matches("(quorate|sudo|ssh|systemctl|journalctl|etcdctl|age-keygen) .*"))
-    <div class="command"><code>${line}</code><button type="button">Copy</button></div>
+@import dev.quorate.manager.release.Machine
+@param Remedy remedy
+@for(var step : Machine.current().remedies().render(remedy).steps())
+  @if(step.kind() == RemedyStep.Kind.CHECK || step.kind() == RemedyStep.Kind.REPEAT)
+    <p>${Text.printable(step.line())}</p>
   @else
-    <p>${line}</p>
+    <div class="command"><code>${Text.printable(step.line())}</code><button type="button">Copy</button></div>
   @endif
 @endfor

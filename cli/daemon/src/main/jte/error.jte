@@ -1,4 +1,5 @@
+@import dev.quorate.Remedy
 @param Frame frame
 @param String problem
-@param String remedy
+@param Remedy remedy
 @template.layout(frame = frame, content = @`@template.problem(problem, remedy)`)

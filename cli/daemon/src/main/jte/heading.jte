@@ -1,3 +1,4 @@
+@import dev.quorate.Subcommand
 @import dev.quorate.Text
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
@@ -14,6 +15,6 @@
 @if(staleness.isPresent())
   <div class="notice warn stack">
     <p>${entry.status().isEmpty() ? "The status is unknown" : "The status is out of date"}: ${Text.printable(staleness.get())}</p>
-    @template.command("quorate cluster status -c " + entry.name())
+    @template.command(Subcommand.CLUSTER_STATUS.on(entry.name()))
   </div>
 @endif

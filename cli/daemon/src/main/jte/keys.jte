@@ -1,3 +1,4 @@
+@import dev.quorate.Remedy
 @import dev.quorate.Text
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
@@ -8,7 +9,7 @@
   @for(var notice : usage.notices())
     <div class="notice warn stack">
       <p>${Text.printable(notice.text())}</p>
-      @template.command(notice.command().orElse(""))
+      @template.command(notice.command().orElse(Remedy.NONE))
     </div>
   @endfor
   @if(usage.analyzing())

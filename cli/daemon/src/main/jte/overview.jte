@@ -1,3 +1,4 @@
+@import dev.quorate.Subcommand
 @import dev.quorate.Text
 @param Frame frame
 @param java.util.List<OverviewRow> rows
@@ -15,9 +16,9 @@
     @if(rows.isEmpty())
       <h2>No clusters yet</h2>
       <p>Back up the etcd that runs on this machine:</p>
-      @template.command("quorate cluster adopt prod --discover")
+      @template.command(Subcommand.CLUSTER_ADOPT.with("prod", "--discover"))
       <p>Or create a cluster:</p>
-      @template.command("quorate cluster create dev --local 3")
+      @template.command(Subcommand.CLUSTER_CREATE.with("dev", "--local", 3))
     @else
       <table>
         <thead>

@@ -2,7 +2,7 @@
 @param dev.quorate.app.activity.RestoreAdvice plan
 @param java.time.Instant now
 <%-- A Kubernetes incident says more than the keys that it deleted, so it comes first. --%>
-!{var kube = plan.commands().stream().filter(each -> each.command().startsWith("quorate kube restore")).toList();}
+!{var kube = plan.commands().stream().filter(each -> each.restoresKubernetesObjects()).toList();}
 @for(var command : kube)
   <p><strong>${Text.printable(command.description())}:</strong></p>
   @template.command(command.command())

@@ -1,3 +1,4 @@
+@import dev.quorate.Subcommand
 @import dev.quorate.Text
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
@@ -13,12 +14,12 @@
   @if(timeline.scannedAt().isEmpty())
     <div class="notice warn stack">
       <p>Snapshots and archive coverage are unknown, because the daemon has not listed the backup store yet.</p>
-      @template.command("quorate backup window -c " + entry.name())
+      @template.command(Subcommand.BACKUP_WINDOW.on(entry.name()))
     </div>
   @elseif(timeline.snapshots().isEmpty())
     <div class="notice warn stack">
       <p>There is no snapshot yet, so nothing can be restored.</p>
-      @template.command("quorate backup now -c " + entry.name())
+      @template.command(Subcommand.BACKUP_NOW.on(entry.name()))
     </div>
   @endif
   <section id="timeline">
@@ -63,7 +64,7 @@
       @for(var gap : gaps.stream().limit(8).toList())
         <p>@template.mark(Mark.BAD)Revisions ${gap.firstRevision()} to ${gap.lastRevision()} cannot be restored: ${Text.printable(String.join("; ", gap.reasons()))} <small>${TimeRange.minute(gap.from())} to ${TimeRange.minute(gap.to())}</small></p>
       @endfor
-      @template.command("quorate backup window -c " + entry.name() + "  # lists " + Text.count(gaps.size(), "gap"))
+      @template.command(Subcommand.BACKUP_WINDOW.on(entry.name()).comment("lists " + Text.count(gaps.size(), "gap")))
     </section>
   @endif
   <div class="columns">
@@ -91,7 +92,7 @@
         <p><span class="muted">${TimeRange.second(drill.at())}</span> @template.state(Mark.of(drill), drill.problem().isEmpty() ? "passed" : "failed:") ${Text.printable(drill.problem().orElse("in " + Text.duration(drill.seconds()) + ", revision " + drill.revision()))}</p>
       @else
         <p class="muted">No drill has run. A drill restores a backup into a scratch cluster and measures the time.</p>
-        @template.command("quorate dr drill -c " + entry.name())
+        @template.command(Subcommand.DR_DRILL.on(entry.name()))
       @endfor
     </section>
   </div>

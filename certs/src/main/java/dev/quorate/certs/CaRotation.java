@@ -3,6 +3,8 @@ package dev.quorate.certs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
@@ -51,15 +53,17 @@ public record CaRotation(ClusterPki pki) {
         }
 
         /// Returns the command that continues from this phase.
-        public String nextCommand(String cluster) {
-            return "quorate certs rotate-ca %s -c %s"
-                    .formatted(
-                            switch (this) {
-                                case NONE, STARTING -> "start";
-                                case STARTED, SWITCHING, FINISHING -> "finish";
-                                case ROLLING_BACK -> "rollback";
-                            },
-                            cluster);
+        public Remedy nextCommand(String cluster) {
+            return next().on(cluster);
+        }
+
+        /// Returns the command that leads out of this phase.
+        public Subcommand next() {
+            return switch (this) {
+                case NONE, STARTING -> Subcommand.CERTS_ROTATE_CA_START;
+                case STARTED, SWITCHING, FINISHING -> Subcommand.CERTS_ROTATE_CA_FINISH;
+                case ROLLING_BACK -> Subcommand.CERTS_ROTATE_CA_ROLLBACK;
+            };
         }
 
         private boolean trustsBoth() {
@@ -74,7 +78,7 @@ public record CaRotation(ClusterPki pki) {
             return Phase.NONE;
         } catch (IllegalArgumentException _) {
             throw FileProblem.MISSING.at(
-                    file("phase"), "is damaged", "restore the file from a copy");
+                    file("phase"), "is damaged", Remedy.check("restore the file from a copy"));
         }
     }
 

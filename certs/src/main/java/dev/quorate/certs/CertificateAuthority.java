@@ -2,6 +2,7 @@ package dev.quorate.certs;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 
 import org.bouncycastle.asn1.x500.X500NameBuilder;
@@ -83,8 +84,9 @@ public final class CertificateAuthority {
                     file,
                     "is not a CA certificate: %s is not allowed to sign certificates"
                             .formatted(certificate.getSubjectX500Principal()),
-                    "use a CA certificate with basic constraints CA:TRUE and key usage"
-                            + " keyCertSign");
+                    Remedy.check(
+                            "use a CA certificate with basic constraints CA:TRUE and key usage"
+                                    + " keyCertSign"));
         }
         if (certificate.getPublicKey() instanceof RSAKey rsa
                 && rsa.getModulus().bitLength() < RSA_BITS_MIN) {
@@ -92,7 +94,7 @@ public final class CertificateAuthority {
                     file,
                     "has an RSA key of %d bits; at least %d are required"
                             .formatted(rsa.getModulus().bitLength(), RSA_BITS_MIN),
-                    "use a CA with an ECDSA P-256 key");
+                    Remedy.check("use a CA with an ECDSA P-256 key"));
         }
         return new CertificateAuthority(certificate, key);
     }
@@ -146,7 +148,7 @@ public final class CertificateAuthority {
                                     Text.time(end),
                                     Text.time(now)),
                     "No certificate was issued.",
-                    "check this machine's clock; if it is correct, replace the CA");
+                    Remedy.check("check this machine's clock; if it is correct, replace the CA"));
         }
     }
 

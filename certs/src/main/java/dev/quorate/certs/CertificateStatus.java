@@ -1,6 +1,7 @@
 package dev.quorate.certs;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 
 import java.io.IOException;
@@ -75,7 +76,7 @@ public sealed interface CertificateStatus {
     }
 
     /// A pair that cannot be used. `problem` names the file.
-    record Unusable(Kind kind, String owner, String problem, String remedy)
+    record Unusable(Kind kind, String owner, String problem, Remedy remedy)
             implements CertificateStatus {}
 
     /// Returns all pairs of a cluster: the CAs, then members and clients by name.
@@ -157,7 +158,8 @@ public sealed interface CertificateStatus {
                                             .equals(certificate.getIssuerX500Principal()))
                             .findFirst();
             if (issuer.isEmpty() && kind == Kind.CLIENT) {
-                return new Unusable(kind, owner, "its CA has been replaced", "issue it again");
+                return new Unusable(
+                        kind, owner, "its CA has been replaced", Remedy.check("issue it again"));
             }
             return usable(kind, owner, certificate, issuer.orElse(trusted.getFirst()), now);
         } catch (OperatorException e) {

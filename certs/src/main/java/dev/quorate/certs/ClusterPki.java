@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
@@ -149,7 +151,7 @@ public final class ClusterPki {
     public static ClusterPki open(Path directory, Storage storage) {
         if (!Files.isDirectory(directory)) {
             throw FileProblem.MISSING.at(
-                    directory, "is missing", "restore the directory from a copy");
+                    directory, "is missing", Remedy.check("restore the directory from a copy"));
         }
         return new ClusterPki(directory, storage);
     }
@@ -313,7 +315,7 @@ public final class ClusterPki {
             throw FileProblem.INVALID.at(
                     file,
                     "is not a list of public keys",
-                    "restore the file from a copy of the cluster's pki directory");
+                    Remedy.check("restore the file from a copy of the cluster's pki directory"));
         }
     }
 
@@ -369,10 +371,10 @@ public final class ClusterPki {
                                     SerialNumbers.of(present),
                                     SerialNumbers.of(given.certificate())),
                     "The existing CA was kept.",
-                    "omit --ca, choose another cluster name, or discard the partly created"
-                            + " cluster:\n"
-                            + "quorate cluster destroy "
-                            + cluster);
+                    Remedy.check(
+                                    "omit --ca, choose another cluster name, or discard the partly"
+                                            + " created cluster:")
+                            .then(Subcommand.CLUSTER_DESTROY.on(cluster)));
         }
     }
 
@@ -398,8 +400,9 @@ public final class ClusterPki {
             throw ErrorCode.USAGE.error(
                     "'%s' is not a valid name for a %s certificate".formatted(name, what),
                     "No certificate was issued.",
-                    "use 1 to 63 letters, digits, '.', '_' or '-', starting with a letter or"
-                            + " digit");
+                    Remedy.check(
+                            "use 1 to 63 letters, digits, '.', '_' or '-', starting with a letter"
+                                    + " or digit"));
         }
         return name;
     }

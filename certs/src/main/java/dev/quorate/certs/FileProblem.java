@@ -2,6 +2,7 @@ package dev.quorate.certs;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +22,11 @@ enum FileProblem {
         this.code = code;
     }
 
-    OperatorException at(Path file, String problem, String remedy) {
+    OperatorException at(Path file, String problem, Remedy remedy) {
         return at(file, problem, remedy, null);
     }
 
-    OperatorException at(Path file, String problem, String remedy, @Nullable Throwable cause) {
+    OperatorException at(Path file, String problem, Remedy remedy, @Nullable Throwable cause) {
         return code.error(file + " " + problem, "No file was changed.", remedy, cause);
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.certs;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,14 +69,15 @@ public record KeyPairDirectory(Path directory) {
             throw FileProblem.MISSING.at(
                     current,
                     "is missing",
-                    "issue the certificate, or restore the directory from a copy");
+                    Remedy.check("issue the certificate, or restore the directory from a copy"));
         }
         if (!Files.isDirectory(current)) {
             throw FileProblem.MISSING.at(
                     current,
                     "does not point to a directory",
-                    "link it to one of the numbered directories next to it, or restore the"
-                            + " directory from a copy");
+                    Remedy.check(
+                            "link it to one of the numbered directories next to it, or restore the"
+                                    + " directory from a copy"));
         }
         return current.toRealPath();
     }
@@ -107,7 +109,7 @@ public record KeyPairDirectory(Path directory) {
                     certificateFile,
                     "lists its certificates in the wrong order: the key does not match the first"
                             + " one",
-                    "put the leaf certificate first, followed by its issuer");
+                    Remedy.check("put the leaf certificate first, followed by its issuer"));
         }
         throw FileProblem.MISMATCH.at(
                 keyFile,
@@ -115,6 +117,6 @@ public record KeyPairDirectory(Path directory) {
                         .formatted(
                                 chain.getFirst().getSubjectX500Principal(),
                                 SerialNumbers.of(chain.getFirst())),
-                "restore the matching key, or issue a new certificate");
+                Remedy.check("restore the matching key, or issue a new certificate"));
     }
 }

@@ -1,5 +1,7 @@
 package dev.quorate.certs;
 
+import dev.quorate.Remedy;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +20,8 @@ import java.util.Set;
 /// Reads certificate and key files. Each kind of problem has a specific error that names the file.
 final class PemFile {
     private static final int SIZE_MAX_BYTES = 1 << 20;
-    private static final String RESTORE_REMEDY =
-            "restore the file from a copy, or issue a new certificate";
+    private static final Remedy RESTORE_REMEDY =
+            Remedy.check("restore the file from a copy, or issue a new certificate");
     private static final int DER_SEQUENCE = 0x30;
     private static final Set<PosixFilePermission> OWNER_ONLY =
             PosixFilePermissions.fromString("rwx------");
@@ -33,7 +35,7 @@ final class PemFile {
             throw FileProblem.UNSAFE.at(
                     file,
                     "contains a private key, but certificate files are public",
-                    "move the PRIVATE KEY block to a separate file with mode 0600");
+                    Remedy.check("move the PRIVATE KEY block to a separate file with mode 0600"));
         }
         return certificates(file, blocks);
     }
@@ -64,8 +66,10 @@ final class PemFile {
                     file,
                     "is a private key that other users can access: its mode is "
                             + PosixFilePermissions.toString(mode),
-                    "chmod 600 %s  # also replace the key if other users can log in to this machine"
-                            .formatted(file));
+                    Remedy.shell("chmod 600 " + file)
+                            .comment(
+                                    "also replace the key if other users can log in to this"
+                                            + " machine"));
         }
         return privateKey(file, blocks);
     }
@@ -84,7 +88,7 @@ final class PemFile {
             throw FileProblem.INVALID.at(
                     file,
                     "contains %d private keys".formatted(keys.size()),
-                    "keep only the key that matches the certificate");
+                    Remedy.check("keep only the key that matches the certificate"));
         }
         return privateKey(file, keys.getFirst());
     }
@@ -94,8 +98,10 @@ final class PemFile {
             throw FileProblem.INVALID.at(
                     file,
                     "is encrypted, and keys with a passphrase are not supported",
-                    "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem  # decrypts the key"
-                            .formatted(file));
+                    Remedy.shell(
+                                    "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem"
+                                            .formatted(file))
+                            .comment("decrypts the key"));
         }
         return PrivateKeys.decode(block.label(), decode(file, block))
                 .orElseThrow(() ->
@@ -138,8 +144,9 @@ final class PemFile {
             throw FileProblem.INVALID.at(
                     file,
                     "is binary (DER or PKCS#12), not PEM",
-                    "convert it with `openssl x509 -inform der`, `openssl pkey -inform der` or"
-                            + " `openssl pkcs12 -nodes`");
+                    Remedy.check(
+                            "convert it with `openssl x509 -inform der`, `openssl pkey -inform der`"
+                                    + " or `openssl pkcs12 -nodes`"));
         }
         return Pem.parse(new String(content, StandardCharsets.UTF_8));
     }
@@ -153,13 +160,13 @@ final class PemFile {
         }
         if (!Files.isRegularFile(file)) {
             throw FileProblem.INVALID.at(
-                    file, "is not a regular file", "replace it with the PEM file");
+                    file, "is not a regular file", Remedy.check("replace it with the PEM file"));
         }
         if (Files.size(file) > SIZE_MAX_BYTES) {
             throw FileProblem.INVALID.at(
                     file,
                     "is too large: %d bytes, limit %d".formatted(Files.size(file), SIZE_MAX_BYTES),
-                    "remove everything except the PEM blocks");
+                    Remedy.check("remove everything except the PEM blocks"));
         }
         try {
             return Files.readAllBytes(file);
@@ -167,7 +174,7 @@ final class PemFile {
             throw FileProblem.UNREADABLE.at(
                     file,
                     "cannot be read: permission denied for user " + System.getProperty("user.name"),
-                    "run the command as user " + Files.getOwner(file).getName(),
+                    Remedy.check("run the command as user " + Files.getOwner(file).getName()),
                     e);
         }
     }
@@ -176,6 +183,8 @@ final class PemFile {
         return FileProblem.INVALID.at(
                 file,
                 "has no complete '%s' block at the start of a line".formatted(label),
-                "check that the file is complete, in PEM format, and has no byte order mark");
+                Remedy.check(
+                        "check that the file is complete, in PEM format, and has no byte order"
+                                + " mark"));
     }
 }

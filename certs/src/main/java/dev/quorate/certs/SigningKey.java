@@ -2,6 +2,8 @@ package dev.quorate.certs;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
@@ -43,14 +45,16 @@ public final class SigningKey {
         return of(
                 PemFile.privateKey(file),
                 file,
-                "restore the signing key from a copy of the cluster's pki directory");
+                Remedy.check("restore the signing key from a copy of the cluster's pki directory"));
     }
 
     /// Like [#load], but accepts any mode, because a mounted Secret is readable by others.
     public static SigningKey loadGiven(Path file) throws IOException {
         var remedy =
-                "pass the key that signed the existing backups, or create one for a new cluster:\n"
-                        + "quorate certs signing-key --out FILE";
+                Remedy.check(
+                                "pass the key that signed the existing backups, or create one for a"
+                                        + " new cluster:")
+                        .then(Subcommand.CERTS_SIGNING_KEY.with("--out", "FILE"));
         try {
             return of(PemFile.anyPrivateKey(file), file, remedy);
         } catch (OperatorException unusable) {
@@ -58,7 +62,7 @@ public final class SigningKey {
         }
     }
 
-    private static SigningKey of(PrivateKey key, Path file, String remedy) {
+    private static SigningKey of(PrivateKey key, Path file, Remedy remedy) {
         if (!(key instanceof EdECPrivateKey edwards)
                 || !edwards.getParams().getName().equals("Ed25519")) {
             throw FileProblem.INVALID.at(

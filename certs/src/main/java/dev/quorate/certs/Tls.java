@@ -1,6 +1,7 @@
 package dev.quorate.certs;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -145,8 +146,9 @@ public final class Tls {
                                 FileProblem.MISSING.at(
                                         Path.of(BUNDLES.getFirst()),
                                         "is missing, so no CA is trusted on this machine",
-                                        "apt-get install ca-certificates  # or set SSL_CERT_FILE to"
-                                                + " a PEM file of CAs"));
+                                        Remedy.shell("apt-get install ca-certificates")
+                                                .comment("set SSL_CERT_FILE to a PEM file of CAs")
+                                                .asAlternative()));
         return certificates(bundle);
     }
 

@@ -191,7 +191,8 @@ class ClusterPkiTest {
                         OperatorException.class,
                         e -> {
                             assertThat(e.code()).isEqualTo(ErrorCode.ALREADY_EXISTS);
-                            assertThat(e.remedy()).endsWith("quorate cluster destroy prod");
+                            assertThat(e.remedy().text())
+                                    .endsWith("quorate cluster destroy -c prod");
                         });
 
         assertSame(ClusterPki.open(root.resolve("pki")), own);

@@ -290,7 +290,7 @@ class KeyPairDirectoryTest {
                             if (failure != null) {
                                 assertThat(e.failure()).isEqualTo(failure);
                             }
-                            assertThat(e.remedy()).isNotBlank();
+                            assertThat(e.remedy().text()).isNotBlank();
                         })
                 .hasMessageContaining(text)
                 .hasMessageContaining(files.directory().toString());

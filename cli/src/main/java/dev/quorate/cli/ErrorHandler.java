@@ -3,6 +3,7 @@ package dev.quorate.cli;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.ErrorResult;
 import dev.quorate.app.Errors;
@@ -10,7 +11,6 @@ import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.DiskReserveOption;
-import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.Documents;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
@@ -19,7 +19,6 @@ import dev.quorate.io.DiskReserve;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -45,23 +44,19 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
             err.flush();
             return ExitCode.OUTPUT_CLOSED;
         }
-        var failure =
-                withStoreOptions(
-                        Errors.toOperatorException(
-                                problem instanceof AfterOutputException late
-                                        ? late.problem()
-                                        : problem),
-                        parsed);
+        OperatorException failure =
+                Errors.toOperatorException(
+                        problem instanceof AfterOutputException late ? late.problem() : problem);
         failure = withReserveOverride(failure, commandLine);
         if (commandLine.getCommand() instanceof BaseCommand command) {
-            failure = failure.withRemedy(command.complete(failure.remedy()));
+            failure = failure.withRemedy(command.forSameStore(failure.remedy()));
         }
         if (document(parsed) && !(problem instanceof AfterOutputException)) {
             print(failure, commandLine);
         }
         err.println("error: " + printable(failure.problem()));
         err.println("       " + printable(failure.unchanged()));
-        err.println("next:  " + printable(failure.remedy()));
+        err.println("next:  " + printable(failure.remedy().text()));
         if (verbose(commandLine)) {
             problem.printStackTrace(err);
         }
@@ -75,7 +70,7 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
         // Some of picocli's messages have their own "Error:" prefix.
         var message = String.valueOf(problem.getMessage()).replaceFirst("^Error: ", "");
         var unchanged = "Nothing was attempted.";
-        var remedy = commandLine.getCommandSpec().qualifiedName() + " --help";
+        var remedy = Remedy.shell(commandLine.getCommandSpec().qualifiedName()).with("--help");
         if (wantsDocument(args)) {
             print(ErrorCode.USAGE.error(message, unchanged, remedy), commandLine);
         }
@@ -99,8 +94,11 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
             return failure;
         }
         return failure.withRemedy(
-                "%s\nrun the same command with %s  # only if no running member needs that disk"
-                        .formatted(failure.remedy(), DiskReserveOption.NAME));
+                failure.remedy()
+                        .then(
+                                Remedy.repeat()
+                                        .with(DiskReserveOption.NAME)
+                                        .comment("only if no running member needs that disk")));
     }
 
     private static void print(OperatorException failure, CommandLine commandLine) {
@@ -115,18 +113,6 @@ public final class ErrorHandler implements IExecutionExceptionHandler, IParamete
 
     private static String printable(String text) {
         return text.lines().map(Text::printable).collect(Collectors.joining("\n       "));
-    }
-
-    /// Adds the command's store options to the remedy, so that it refers to the same store.
-    private static OperatorException withStoreOptions(
-            OperatorException failure, ParseResult parsed) {
-        return leaf(parsed).commandSpec().mixins().values().stream()
-                .map(CommandSpec::userObject)
-                .filter(StoreOptions.class::isInstance)
-                .map(StoreOptions.class::cast)
-                .findFirst()
-                .map(store -> failure.withRemedy(store.addTo(failure.remedy())))
-                .orElse(failure);
     }
 
     private static boolean document(ParseResult parsed) {

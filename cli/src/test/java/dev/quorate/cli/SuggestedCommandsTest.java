@@ -20,7 +20,8 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/// Parses every `quorate` command that a message in the main code suggests.
+/// Parses every `quorate` command in help, runbooks and sentences. [RemedyCommandsTest] covers the
+/// remedies.
 class SuggestedCommandsTest {
     /// Stands for a value that is filled in at run time.
     private static final String VALUE = "VALUE";
@@ -48,24 +49,18 @@ class SuggestedCommandsTest {
 
     /// The commands in which one value stands for several arguments.
     private static final Map<String, String> EXPANSIONS =
-            Map.of(
-                    "restore run%s",
-                    "restore run -c %s --latest --as %s --local 3",
-                    "backup window -c %s --store-time %s",
-                    "backup window -c %s --store-time now-1h",
-                    "kube history%s%s",
-                    "kube history pod/web",
-                    "restore keys -c %s%s --to-revision %s%s",
-                    "restore keys -c %s --key k --to-revision %s",
-                    "host trust %s",
-                    "host trust -c %s",
-                    "host trust %s%s",
-                    "host trust -f %s --replace %s",
-                    "restore %s -c %s %s --as %s %s",
-                    "restore %s -c %s --latest --as %s -f %s");
+            Map.of("restore %s -c %s %s --as %s %s", "restore %s -c %s --latest --as %s -f %s");
 
     private static final List<String> MODULES =
-            List.of("certs", "etcd-manager", "backup", "restore", "cli/app", "cli/daemon", "cli");
+            List.of(
+                    "src/base",
+                    "certs",
+                    "etcd-manager",
+                    "backup",
+                    "restore",
+                    "cli/app",
+                    "cli/daemon",
+                    "cli");
 
     @TempDir Path directory;
 
@@ -80,9 +75,7 @@ class SuggestedCommandsTest {
             }
         }
 
-        assertThat(commands)
-                .hasSizeGreaterThan(200)
-                .contains("host check -c %s", "member replace MEMBER -c %s");
+        assertThat(commands).hasSizeGreaterThan(100).contains("cluster endpoints -c %s");
         assertThat(
                         commands.stream()
                                 .flatMap(command ->

@@ -150,7 +150,7 @@ class UsageErrorTest {
                 .contains(
                         "cluster \"nope\" not found",
                         "Nothing was changed.",
-                        ClusterRegistry.RECOVER_MANAGER);
+                        ClusterRegistry.RECOVER_MANAGER.text());
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package dev.quorate.restore;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -114,8 +115,9 @@ public record RestoreCheckpoint(
     public static Optional<RestoreCheckpoint> read(StoredClusterState state) throws IOException {
         return file(state)
                 .read(
-                        "restore the file from a copy, or destroy the unfinished cluster and"
-                                + " restore again");
+                        Remedy.check(
+                                "restore the file from a copy, or destroy the unfinished cluster"
+                                        + " and restore again"));
     }
 
     void write(StoredClusterState state) throws IOException {

@@ -2,6 +2,8 @@ package dev.quorate.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
@@ -221,9 +223,8 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
                                     cluster.name(),
                                     record.origin().isEmpty() ? "scratch" : record.origin(),
                                     origin(plan)),
-                    "rerun the unfinished command, or discard the cluster:\n"
-                            + "quorate cluster destroy "
-                            + cluster.name());
+                    Remedy.check("rerun the unfinished command, or discard the cluster:")
+                            .then(Subcommand.CLUSTER_DESTROY.on(cluster.name())));
         }
     }
 

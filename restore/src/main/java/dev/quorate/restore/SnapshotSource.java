@@ -1,6 +1,7 @@
 package dev.quorate.restore;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
@@ -168,8 +169,10 @@ public final class SnapshotSource implements DataSource, Closeable {
                                 "cannot verify the restored members: %s is corrupt: %s"
                                         .formatted(file, findings.getFirst()),
                                 "The restored members were not changed.",
-                                "rm %s  # the restore then finishes without this comparison"
-                                        .formatted(file));
+                                Remedy.shell("rm " + file)
+                                        .comment(
+                                                "the restore then finishes without this"
+                                                        + " comparison"));
             };
         }
     }

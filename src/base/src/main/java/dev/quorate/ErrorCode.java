@@ -194,21 +194,21 @@ public enum ErrorCode {
     ///
     /// @param problem the result and its cause, in lowercase and without a final period
     /// @param remedy the next commands or actions, one per line
-    public OperatorException error(String problem, String remedy) {
+    public OperatorException error(String problem, Remedy remedy) {
         return new OperatorException(this, problem, null, remedy, null);
     }
 
-    public OperatorException error(String problem, String remedy, @Nullable Throwable cause) {
+    public OperatorException error(String problem, Remedy remedy, @Nullable Throwable cause) {
         return new OperatorException(this, problem, null, remedy, cause);
     }
 
     /// @param unchanged full sentences that say what was and was not changed
-    public OperatorException error(String problem, String unchanged, String remedy) {
+    public OperatorException error(String problem, String unchanged, Remedy remedy) {
         return new OperatorException(this, problem, unchanged, remedy, null);
     }
 
     public OperatorException error(
-            String problem, String unchanged, String remedy, @Nullable Throwable cause) {
+            String problem, String unchanged, Remedy remedy, @Nullable Throwable cause) {
         return new OperatorException(this, problem, unchanged, remedy, cause);
     }
 }

@@ -32,8 +32,8 @@ public interface NoticeListener {
         report(Kind.WARNING, message);
     }
 
-    default void next(String commands) {
-        report(Kind.NEXT, commands);
+    default void next(Remedy remedy) {
+        report(Kind.NEXT, remedy.text());
     }
 
     default void done(String step) {

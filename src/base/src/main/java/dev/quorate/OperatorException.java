@@ -19,14 +19,14 @@ public class OperatorException extends RuntimeException {
     // Only a new copy is assigned to, so an instance never changes.
     private Failure failure;
     private @Nullable String unchanged;
-    private String remedy;
+    private Remedy remedy;
     private Map<String, Object> details = Map.of();
 
     protected OperatorException(
             ErrorCode code,
             String problem,
             @Nullable String unchanged,
-            String remedy,
+            Remedy remedy,
             @Nullable Throwable cause) {
         super(problem, cause);
         this.code = code;
@@ -54,7 +54,7 @@ public class OperatorException extends RuntimeException {
         return copy;
     }
 
-    public OperatorException withRemedy(String next) {
+    public OperatorException withRemedy(Remedy next) {
         var copy = withProblem(problem());
         copy.remedy = next;
         return copy;
@@ -101,7 +101,7 @@ public class OperatorException extends RuntimeException {
         return unchanged().equals(NOTHING_CHANGED);
     }
 
-    public String remedy() {
+    public Remedy remedy() {
         return remedy;
     }
 

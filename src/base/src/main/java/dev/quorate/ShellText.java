@@ -1,7 +1,5 @@
 package dev.quorate;
 
-import dev.quorate.Text;
-
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;

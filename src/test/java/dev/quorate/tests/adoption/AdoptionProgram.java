@@ -36,7 +36,8 @@ final class AdoptionProgram {
             }
         } catch (OperatorException e) {
             System.out.printf(
-                    "exit %d: %s%nnext: %s%n", e.failure().exitCode(), e.problem(), e.remedy());
+                    "exit %d: %s%nnext: %s%n",
+                    e.failure().exitCode(), e.problem(), e.remedy().text());
         }
     }
 

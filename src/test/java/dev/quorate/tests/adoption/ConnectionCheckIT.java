@@ -273,7 +273,7 @@ class ConnectionCheckIT {
     void refusesHttpForTlsPort() {
         var http = url(mutual).toString().replace("https", "http");
         var error = assertRefused(at(plain.spec(), http), ErrorCode.TLS_FAILED, "expects TLS");
-        assertThat(error.remedy()).contains(url(mutual).toString());
+        assertThat(error.remedy().text()).contains(url(mutual).toString());
     }
 
     @Test
@@ -281,7 +281,7 @@ class ConnectionCheckIT {
         var https = url(plain).toString().replace("http", "https");
         var error =
                 assertRefused(at(mutual.spec(), https), ErrorCode.TLS_FAILED, "does not use TLS");
-        assertThat(error.remedy()).contains(url(plain).toString());
+        assertThat(error.remedy().text()).contains(url(plain).toString());
     }
 
     @ParameterizedTest

@@ -235,7 +235,7 @@ class EtcdDiscoveryIT {
 
         var error = catchThrowableOfType(OperatorException.class, this::discover);
         assertThat(error).hasMessageContaining("found 2 etcd processes");
-        assertThat(error.remedy())
+        assertThat(error.remedy().text())
                 .hasLineCount(2)
                 .contains(
                         "--endpoints http://127.0.0.1:" + port,

@@ -2,6 +2,7 @@ package dev.quorate.tests.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.Quorate;
 
@@ -50,7 +51,7 @@ class ExternalCertificatesIT {
         var first = status.path("conditions").path(0);
         assertThat(first.path("reason").asString()).isEqualTo("CertificateInvalid");
         assertThat(first.path("message").asString()).contains(problem);
-        assertThat(status.path("next").asString())
+        assertThat(RemedyJson.text(status.path("next")))
                 .contains("with the tool that issued it")
                 .hasLineCount(1);
     }

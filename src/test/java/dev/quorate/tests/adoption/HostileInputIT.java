@@ -4,6 +4,7 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.Quorate;
@@ -151,7 +152,8 @@ class HostileInputIT {
                         "json");
 
         assertThat(found.json().path("items")).hasSize(2);
-        for (var command : found.json().findValuesAsString("restoreKeys")) {
+        for (var command :
+                found.json().findValues("restoreKeys").stream().map(RemedyJson::text).toList()) {
             assertThat(command).hasLineCount(1);
             shell(command + " --yes");
         }

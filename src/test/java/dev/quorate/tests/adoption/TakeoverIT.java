@@ -84,7 +84,7 @@ class TakeoverIT {
         elsewhere("--latest", "--trust", oldKey)
                 .expectRefusal(12, "new signing key", "--to-revision 2");
         old.run("backup", "now", "-c", "prod")
-                .expectRefusal(6, "another manager took over", "quorate cluster forget prod");
+                .expectRefusal(6, "another manager took over", "quorate cluster forget -c prod");
         next.succeed(
                 "backup",
                 "prune",
@@ -145,7 +145,7 @@ class TakeoverIT {
                 text ->
                         text.contains("this manager has stopped writing")
                                 && text.contains("archiving is failing")
-                                && text.contains("quorate cluster forget prod"));
+                                && text.contains("quorate cluster forget -c prod"));
         old.run("backup", "verify", "-c", "prod").expectRefusal(6, "another manager took over");
         assertThat(files()).isEqualTo(before);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -49,7 +50,7 @@ class SuitesTest {
     private Set<String> suites() {
         var suites = new TreeSet<String>();
         for (var module : Repository.MODULES.keySet()) {
-            suites.add(module.replace("cli/", ""));
+            suites.add(Path.of(module).getFileName().toString());
         }
         for (var source : repository.files("src/test/java", ".java")) {
             if (source.toString().matches(".*(Test|IT)\\.java")) {

@@ -85,7 +85,7 @@ class ActivityIT {
     }
 
     private void run(RestoreAdvice.Command command) {
-        var words = (command.command() + " --yes").split(" ");
+        var words = (command.command().text() + " --yes").split(" ");
         quorate.succeed(Arrays.copyOfRange(words, 1, words.length));
     }
 
@@ -195,7 +195,7 @@ class ActivityIT {
             assertThat(plan.commands().getFirst().description())
                     .contains("/registry/pods/shop/", "without leases", "deleted on purpose");
             assertThat(plan.commands())
-                    .filteredOn(each -> each.command().contains("restore keys"))
+                    .filteredOn(each -> each.command().text().contains("restore keys"))
                     .hasSize(10);
             run(plan.commands().getFirst());
             run(plan.commands().get(2));
@@ -244,7 +244,7 @@ class ActivityIT {
         assertThat(plan.point().orElseThrow().revision()).isLessThanOrEqualTo(31);
         assertThat(plan.commands())
                 .hasSize(2)
-                .allMatch(command -> command.command().contains("--identity FILE"));
+                .allMatch(command -> command.command().text().contains("--identity FILE"));
         assertThat(unlocked.planBeforeDeletions(NAME, start, Instant.now()).deletions())
                 .extracting(DeletionBurst::keys)
                 .containsExactly(20L);

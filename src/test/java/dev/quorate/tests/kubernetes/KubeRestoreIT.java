@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
@@ -89,7 +90,7 @@ class KubeRestoreIT {
                 .singleElement()
                 .asString()
                 .matches("\\S+ +9 +\\d+ +namespace shop");
-        assertThat(incident("namespace shop").path("restore").asString())
+        assertThat(RemedyJson.text(incident("namespace shop").path("restore")))
                 .isEqualTo("quorate kube restore -c prod --namespace shop");
 
         var found =
@@ -186,9 +187,10 @@ class KubeRestoreIT {
                                         .description()
                                         .contains("namespace spike (502 objects)"));
 
-        assertThat(plan.commands().getLast().command()).endsWith("--local 1");
-        assertThat(plan.commands()).noneMatch(each -> each.command().contains("restore keys"));
-        assertThat(run(plan.commands().getFirst().command()).expect(0).out())
+        assertThat(plan.commands().getLast().command().text()).endsWith("--local 1");
+        assertThat(plan.commands())
+                .noneMatch(each -> each.command().text().contains("restore keys"));
+        assertThat(run(plan.commands().getFirst().command().text()).expect(0).out())
                 .contains("Created 502 objects");
     }
 
@@ -210,7 +212,7 @@ class KubeRestoreIT {
                         () -> activity.planBeforeDeletions("prod", start, Instant.now()),
                         found -> found.commands().toString().contains("hostile"));
 
-        var commands = plan.commands().stream().map(each -> each.command()).toList();
+        var commands = plan.commands().stream().map(each -> each.command().text()).toList();
         assertThat(commands).allSatisfy(command -> assertThat(command).hasLineCount(1));
         var command =
                 commands.stream()
@@ -257,7 +259,7 @@ class KubeRestoreIT {
         delete("-n", "data", "job/import", "namespace/data");
         delete("pv", "lost");
 
-        var restored = run(incident("namespace data").path("restore").asString()).expect(0);
+        var restored = run(RemedyJson.text(incident("namespace data").path("restore"))).expect(0);
 
         assertThat(restored.err())
                 .contains("persistentvolumeclaims/lost: starts empty")

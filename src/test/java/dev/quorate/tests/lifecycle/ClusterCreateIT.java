@@ -61,7 +61,7 @@ class ClusterCreateIT {
         first.kill();
 
         quorate.run("cluster", "create", "begun", "--local", "3")
-                .expectRefusal(6, "(1 member, etcd 3.6.16)", "quorate cluster destroy begun");
+                .expectRefusal(6, "(1 member, etcd 3.6.16)", "quorate cluster destroy -c begun");
         quorate.succeed("cluster", "create", "begun", "--local", "1");
 
         assertThat(cluster.status().path("quorum").path("voters").asInt()).isEqualTo(1);

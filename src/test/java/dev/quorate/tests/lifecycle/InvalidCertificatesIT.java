@@ -8,6 +8,7 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.MemberProcess;
@@ -91,10 +92,8 @@ class InvalidCertificatesIT {
         var status = status().expect(10);
         assertThat(text(status)).contains(problem).doesNotContain("cluster apply");
         var remedy =
-                quorate.run("cluster", "status", "dev", "-o", "json")
-                        .json()
-                        .path("next")
-                        .asString();
+                RemedyJson.text(
+                        quorate.run("cluster", "status", "dev", "-o", "json").json().path("next"));
         assertThat(text(status)).contains("Next: " + remedy.replaceAll("\\s+", " "));
         var apply =
                 quorate.run("cluster", "apply", "-c", "dev", "--yes")

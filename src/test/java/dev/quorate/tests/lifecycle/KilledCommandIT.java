@@ -2,6 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -63,7 +64,7 @@ class KilledCommandIT {
                         () -> Files.exists(cluster.directory()) && cluster.journalLines() >= lines);
         first.kill();
         assertThat(reached).as("killed at line %d", lines).isTrue();
-        assertThat(cluster.status().path("next").asString(""))
+        assertThat(RemedyJson.text(cluster.status().path("next")))
                 .as("the advice after line %d, which must not call the learner unknown", lines)
                 .doesNotContain("member promote");
         QUORATE.succeed(command);

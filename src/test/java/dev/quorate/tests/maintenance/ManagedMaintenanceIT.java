@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -252,7 +253,7 @@ class ManagedMaintenanceIT {
 
             assertThat(mismatch.path("message").asString())
                     .startsWith("the data of %s differs".formatted(name));
-            assertThat(mismatch.path("remedy").asString())
+            assertThat(RemedyJson.text(mismatch.path("remedy")))
                     .isEqualTo("quorate member replace %s -c prod".formatted(name));
             run("cluster status prod").expect(3);
         } finally {

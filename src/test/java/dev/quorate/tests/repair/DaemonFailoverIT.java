@@ -2,6 +2,7 @@ package dev.quorate.tests.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
@@ -85,7 +86,8 @@ class DaemonFailoverIT {
         var decision = fixture.decision();
         assertThat(decision.path("reason").asString())
                 .contains("majority-1", "majority-2", "missing");
-        assertThat(decision.path("remedy").asString()).contains("quorate restore plan -c majority");
+        assertThat(RemedyJson.text(decision.path("remedy")))
+                .contains("quorate restore plan -c majority");
         assertThat(fixture.history("repair")).isEmpty();
         assertThat(pids(fixture)).isEqualTo(survivors);
     }

@@ -2,6 +2,7 @@ package dev.quorate.tests.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.Disk;
@@ -93,7 +94,7 @@ class DataLossDetectionIT {
 
         var decision = fixture.awaitRefusal("VOLUME_MISSING");
         assertThat(decision.path("reason").asString()).contains("was on device 8:17");
-        assertThat(decision.path("remedy").asString()).contains("mount the volume");
+        assertThat(RemedyJson.text(decision.path("remedy"))).contains("mount the volume");
         assertThat(ManagedCluster.each(fixture.status(), "state")).contains("UNKNOWN");
 
         Files.writeString(disk.record(), record);
@@ -110,7 +111,7 @@ class DataLossDetectionIT {
         var volume = unmounted(disk);
 
         var decision = fixture.awaitRefusal("RECORD_MISMATCH");
-        assertThat(decision.path("remedy").asString()).contains("quorate member replace");
+        assertThat(RemedyJson.text(decision.path("remedy"))).contains("quorate member replace");
 
         disk.unhide(volume);
         Files.move(record, disk.record());
@@ -187,7 +188,7 @@ class DataLossDetectionIT {
         try {
             var refusal = fixture.awaitRefusal("QUORUM_UNCONFIRMED");
             assertThat(refusal.path("reason").asString()).contains("no action is taken");
-            assertThat(refusal.path("remedy").asString())
+            assertThat(RemedyJson.text(refusal.path("remedy")))
                     .contains("quorate cluster status -c noloss");
         } finally {
             for (var pid : frozen) {

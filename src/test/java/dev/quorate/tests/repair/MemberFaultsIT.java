@@ -3,6 +3,7 @@ package dev.quorate.tests.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
@@ -150,7 +151,8 @@ class MemberFaultsIT {
                             decision.path("code").asString("").equals("CRASH_LOOP")
                                     && decision.path("reason").asString().contains("disk full"));
             assertThat(frozen.path("reason").asString()).contains("MiB free in");
-            assertThat(frozen.path("remedy").asString()).contains("quorate member quarantine list");
+            assertThat(RemedyJson.text(frozen.path("remedy")))
+                    .contains("quorate member quarantine list");
             assertThat(stepsOtherThanRestarts()).isEqualTo(steps);
 
             one.free();
@@ -197,7 +199,7 @@ class MemberFaultsIT {
         // The host is not in the spec, so the learner may be running there.
         var refusal = fixture.awaitRefusal("STRAY_LEARNER");
         var remedy = Pattern.compile("quorate (member remove \\S+ -c trouble)");
-        var typed = remedy.matcher(refusal.path("remedy").asString());
+        var typed = remedy.matcher(RemedyJson.text(refusal.path("remedy")));
         assertThat(typed.find()).isTrue();
         fixture.cli().succeed((typed.group(1) + " --yes").split(" "));
         fixture.awaitHealthyDecision();

@@ -7,6 +7,7 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import dev.quorate.Failure;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -278,7 +279,7 @@ class InPlaceIT {
                 .until(() -> daemon.errors().contains("in-place restore has not finished"));
 
         assertThat(MemberProcess.on(cluster.dataDirectory("local-1"))).isEmpty();
-        assertThat(cluster.status().path("next").asString())
+        assertThat(RemedyJson.text(cluster.status().path("next")))
                 .contains("quorate " + restore.replace(" --confirm dev", ""));
         quorate.run(words("member start -c dev --yes"))
                 .expectRefusal(6, restore.replace(" --confirm dev", ""));

@@ -2,6 +2,7 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
@@ -95,7 +96,7 @@ class OutdatedStateIT {
         run("cluster upgrade 3.7.3 -c dev --yes").expect(0);
         rollBackState(cluster);
 
-        assertThat(cluster.status().path("next").asString())
+        assertThat(RemedyJson.text(cluster.status().path("next")))
                 .contains("cluster upgrade 3.7.3")
                 .doesNotContain(VERSION);
         run("cluster apply -c dev --yes")
@@ -118,7 +119,7 @@ class OutdatedStateIT {
         rollBackState(cluster);
         var advice = "quorate cluster apply -c dev -f SPEC";
 
-        assertThat(cluster.status().path("next").asString())
+        assertThat(RemedyJson.text(cluster.status().path("next")))
                 .contains(advice)
                 .doesNotContain("member re");
         run("cluster apply -c dev --yes").expectRefusal(6, advice);

@@ -3,6 +3,7 @@ package dev.quorate.tests.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.tests.fixture.BusyProcessors;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.FaultyProxy.Action;
@@ -119,7 +120,7 @@ class ConditionsIT {
         var all = quorate.run("cluster", "status", "-o", "json").expect(10).json();
         assertThat(all.path("revision").isNull()).isTrue();
         assertThat(ManagedCluster.each(all, "state")).containsOnly("UNREACHABLE").hasSize(3);
-        assertThat(all.path("next").asString().lines())
+        assertThat(RemedyJson.text(all.path("next")).lines())
                 .isNotEmpty()
                 .allMatch(line -> line.startsWith("quorate member logs "));
     }

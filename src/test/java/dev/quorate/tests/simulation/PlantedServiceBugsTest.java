@@ -88,7 +88,7 @@ class PlantedServiceBugsTest {
                             "outdatedSpecNeitherRemovesMembersNorDowngrades"),
                     new Bug(
                             "status/Diagnoser",
-                            "incomplete.map(Refuse::remedy)",
+                            "incomplete.map(each -> each.remedy().text())",
                             "Optional.empty()",
                             GameDaySimulationTest.class,
                             "regressionSeedsPass"),

@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Site;
 
@@ -64,7 +65,9 @@ class RecoveryScenariosTest {
             assertThat(story.run(restore).expect(13).err()).contains("Do not let clients use");
 
             story.deployment.restoreToolLosesKey = false;
-            assertThat(story.expect("DEGRADED", "LifecycleIncomplete").path("next").asString())
+            assertThat(
+                            RemedyJson.text(
+                                    story.expect("DEGRADED", "LifecycleIncomplete").path("next")))
                     .startsWith("quorate restore undo");
             story.run(restore).expect(13);
             story.run("restore undo").expect(0);

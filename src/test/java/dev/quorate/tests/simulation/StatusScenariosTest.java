@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -54,7 +55,7 @@ class StatusScenariosTest {
 
             story.deployment.authEnabled = true;
 
-            assertThat(story.expect("DEGRADED", "BackupsDenied").path("next").asString())
+            assertThat(RemedyJson.text(story.expect("DEGRADED", "BackupsDenied").path("next")))
                     .contains("external.auth");
         });
     }
@@ -228,9 +229,9 @@ class StatusScenariosTest {
             story.deployment.site.pass(Duration.ofMinutes(140));
 
             assertThat(
-                            story.expect("DEGRADED", "BackupOverdue")
-                                    .at("/conditions/0/remedy")
-                                    .asString())
+                            RemedyJson.text(
+                                    story.expect("DEGRADED", "BackupOverdue")
+                                            .at("/conditions/0/remedy")))
                     .contains("quorate backup schedule resume snapshot -c prod");
         });
     }
@@ -248,7 +249,7 @@ class StatusScenariosTest {
 
             story.expect("CRITICAL", "HistoryLost");
             story.run("backup now");
-            assertThat(story.expect("CRITICAL", "HistoryLost").path("next").asString())
+            assertThat(RemedyJson.text(story.expect("CRITICAL", "HistoryLost").path("next")))
                     .contains("accept-loss");
         });
     }
@@ -261,9 +262,12 @@ class StatusScenariosTest {
             story.deployment.site.kill(2);
             story.deployment.pass(4);
             assertThat(
-                            story.expect("DEGRADED", "MemberUnhealthy", "NoFailureTolerance")
-                                    .path("next")
-                                    .asString())
+                            RemedyJson.text(
+                                    story.expect(
+                                                    "DEGRADED",
+                                                    "MemberUnhealthy",
+                                                    "NoFailureTolerance")
+                                            .path("next")))
                     .isEqualTo("quorate dr runbook -c prod");
             assertThat(story.run("member replace prod-2").expect(6).err()).contains("is external");
             story.deployment.site.kill(3);
@@ -374,7 +378,7 @@ class StatusScenariosTest {
 
             assertThat(status.path("conditions").findValuesAsString("reason"))
                     .contains("RepairPaused", "MemberInMaintenance");
-            assertThat(status.path("next").asString()).contains("member start prod-2");
+            assertThat(RemedyJson.text(status.path("next"))).contains("member start prod-2");
         });
     }
 
@@ -400,7 +404,7 @@ class StatusScenariosTest {
         Story.play(story -> {
             story.run("member remove prod-3").expect(3);
 
-            assertThat(story.expect("DEGRADED", "MembersMissing").path("next").asString())
+            assertThat(RemedyJson.text(story.expect("DEGRADED", "MembersMissing").path("next")))
                     .contains("cluster scale 3");
         });
     }

@@ -2,6 +2,7 @@ package dev.quorate.tests.ssh;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.TestHost;
@@ -274,7 +275,8 @@ class HostCheckIT {
         var values = new TreeMap<String, String>();
         for (var item : run.json().path("items")) {
             if (item.path("verdict").asString().equals(status)) {
-                assertThat(item.path("remedy").asString().isEmpty()).isEqualTo(status.equals("OK"));
+                assertThat(RemedyJson.text(item.path("remedy")).isEmpty())
+                        .isEqualTo(status.equals("OK"));
                 values.put(
                         item.path("host").asString() + " " + item.path("check").asString(),
                         item.path("value").asString());

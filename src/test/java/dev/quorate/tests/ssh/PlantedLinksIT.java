@@ -3,8 +3,8 @@ package dev.quorate.tests.ssh;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.quorate.app.host.DataProcedure;
 import dev.quorate.ShellText;
+import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostScript;
 import dev.quorate.tests.hosts.Workstation;

@@ -81,7 +81,7 @@ class S3AccessIT {
                         failure -> {
                             assertThat(failure.code()).isEqualTo(code);
                             assertThat(failure.failure()).isEqualTo(Failure.STORE_UNREACHABLE);
-                            assertThat(failure.problem() + " " + failure.remedy())
+                            assertThat(failure.problem() + " " + failure.remedy().text())
                                     .contains(words)
                                     .doesNotContain(S3Server.SECRET_ACCESS_KEY);
                         });
@@ -196,7 +196,8 @@ class S3AccessIT {
             assertThatThrownBy(() -> store.list(""))
                     .isInstanceOfSatisfying(
                             OperatorException.class,
-                            failure -> assertThat(failure.remedy()).contains("use https://"));
+                            failure ->
+                                    assertThat(failure.remedy().text()).contains("use https://"));
         }
     }
 

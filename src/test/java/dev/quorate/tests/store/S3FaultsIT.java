@@ -141,7 +141,7 @@ class S3FaultsIT {
                         failure -> {
                             assertThat(failure.code()).isEqualTo(code);
                             assertThat(failure.failure()).isEqualTo(Failure.STORE_UNREACHABLE);
-                            assertThat(failure.problem() + " " + failure.remedy())
+                            assertThat(failure.problem() + " " + failure.remedy().text())
                                     .contains(words)
                                     .doesNotContain("secret-of-any");
                         });

@@ -3,6 +3,7 @@ package dev.quorate.backup.archiver;
 import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.history.OwnHistory;
@@ -55,7 +56,7 @@ public record ArchiverSetup(
                     "cannot archive: the members report cluster ID %s, but the archive belongs to cluster ID %s"
                             .formatted(found, archived.clusterId()),
                     "No changes from these members were archived.",
-                    "quorate cluster status -c " + repository.cluster());
+                    Subcommand.CLUSTER_STATUS.on(repository.cluster()));
         }
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.backup.capture;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -129,8 +131,10 @@ final class SnapshotDownload {
                 ErrorCode.NO_SNAPSHOT.error(
                         String.join("; ", warnings),
                         NO_BACKUP,
-                        "quorate cluster status -c %s  # check the members\nrepeat the command"
-                                .formatted(cluster)));
+                        Subcommand.CLUSTER_STATUS
+                                .on(cluster)
+                                .comment("check the members")
+                                .then(Remedy.check("repeat the command"))));
     }
 
     /// @param members all candidates
@@ -204,14 +208,18 @@ final class SnapshotDownload {
         return ErrorCode.SNAPSHOT_CORRUPT.error(
                 "the snapshot from member %s is corrupt: %s".formatted(source.name(), why),
                 "The snapshot was not uploaded. Existing backups are unchanged.",
-                "repeat the command\n%s  # if it fails again, the member's data is corrupt"
-                        .formatted(replaceCommand(source.name())));
+                Remedy.check("repeat the command")
+                        .then(
+                                replaceCommand(source.name())
+                                        .comment(
+                                                "if it fails again, the member's data is"
+                                                        + " corrupt")));
     }
 
-    private String replaceCommand(String member) {
+    private Remedy replaceCommand(String member) {
         return !spec.can(Capability.CHANGE_MEMBERS)
-                ? "quorate dr runbook -c " + cluster
-                : "quorate member replace %s -c %s".formatted(member, cluster);
+                ? Subcommand.DR_RUNBOOK.on(cluster)
+                : Subcommand.MEMBER_REPLACE.on(cluster).with(member);
     }
 
     private static final class ProgressOutput extends FilterOutputStream {

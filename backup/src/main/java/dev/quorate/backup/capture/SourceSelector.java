@@ -2,6 +2,7 @@ package dev.quorate.backup.capture;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
@@ -69,7 +70,8 @@ public final class SourceSelector {
                                 : "cannot back up cluster %s: no member is reachable%s"
                                         .formatted(cluster, view.endpointProblem()),
                         "No backup was taken. Existing backups are unchanged.",
-                        "quorate cluster %s -c %s"
-                                .formatted(view.hosts().isEmpty() ? "status" : "apply", cluster));
+                        view.hosts().isEmpty()
+                                ? Subcommand.CLUSTER_STATUS.on(cluster)
+                                : Subcommand.CLUSTER_APPLY.on(cluster));
     }
 }

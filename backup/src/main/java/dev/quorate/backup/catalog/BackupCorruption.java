@@ -2,6 +2,8 @@ package dev.quorate.backup.catalog;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.store.ObjectKey;
 
@@ -34,10 +36,21 @@ public record BackupCorruption(ObjectKey object, String problem, OptionalLong at
                 "Nothing was written, and the backup store was not changed.",
                 alternative
                         .map(other ->
-                                "use backup %s instead, which has no known problems\nquorate backup verify --all -c %s  # checks all backups"
-                                        .formatted(other, cluster))
+                                Remedy.check(
+                                                "use backup %s instead, which has no known problems"
+                                                        .formatted(other))
+                                        .then(
+                                                Subcommand.BACKUP_VERIFY
+                                                        .on(cluster)
+                                                        .with("--all")
+                                                        .comment("checks all backups")))
                         .orElse(
-                                "quorate backup now -c %s  # if the cluster is still running\notherwise restore from another copy of the backup store"
-                                        .formatted(cluster)));
+                                Subcommand.BACKUP_NOW
+                                        .on(cluster)
+                                        .comment("if the cluster is still running")
+                                        .then(
+                                                Remedy.check(
+                                                        "otherwise restore from another copy of the"
+                                                                + " backup store"))));
     }
 }

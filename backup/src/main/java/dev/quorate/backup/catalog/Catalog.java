@@ -3,6 +3,8 @@ package dev.quorate.backup.catalog;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.VerificationLevel;
@@ -138,7 +140,7 @@ public record Catalog(
         return ErrorCode.NO_SUCH_BACKUP.error(
                 "backup '%s' not found: cluster %s has %s"
                         .formatted(text, cluster, Text.count(backups.size(), "backup")),
-                "quorate backup list -c " + cluster);
+                Subcommand.BACKUP_LIST.on(cluster));
     }
 
     private static OperatorException ambiguous(String text, List<Backup> found) {
@@ -154,6 +156,6 @@ public record Catalog(
                                 Text.count(found.size(), "backup"),
                                 some,
                                 found.size() > CANDIDATES_MAX ? ", ..." : ""),
-                "repeat the command with the full backup ID");
+                Remedy.check("repeat the command with the full backup ID"));
     }
 }

@@ -3,6 +3,8 @@ package dev.quorate.backup.catalog;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.Manifest.Encryption;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.AgeRecipients;
@@ -40,8 +42,9 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                     "cannot decrypt backup %s without an identity: it is encrypted for %s"
                             .formatted(manifest.id(), recipients()),
                     "Nothing was read or written.",
-                    "run the same command with --identity FILE  # the private key of one of these"
-                            + " recipients");
+                    Remedy.repeat()
+                            .with("--identity", "FILE")
+                            .comment("the private key of one of these recipients"));
         }
         try {
             var encrypted = Base64.getDecoder().decode(encryption().keyCheck());
@@ -58,8 +61,9 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                                 "cannot decrypt backup %s with the given identities: it is encrypted for %s"
                                         .formatted(manifest.id(), recipients()),
                                 "Nothing was read or written.",
-                                "run the same command with --identity FILE  # the private key of"
-                                        + " one of these recipients",
+                                Remedy.repeat()
+                                        .with("--identity", "FILE")
+                                        .comment("the private key of one of these recipients"),
                                 failure);
                 case CORRUPT -> corrupt(String.valueOf(failure.getMessage()));
             };
@@ -83,6 +87,6 @@ public record KeyCheckValue(Manifest manifest, String cluster) {
                 "the key check value in the manifest of backup %s is corrupt: %s"
                         .formatted(manifest.id(), why),
                 "Nothing was read or written.",
-                "quorate backup list -c %s  # choose another backup".formatted(cluster));
+                Subcommand.BACKUP_LIST.on(cluster).comment("choose another backup"));
     }
 }

@@ -5,6 +5,7 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
@@ -135,7 +136,7 @@ public record UnreadObjects(
                         allCold() ? "in cold storage" : "unreadable");
     }
 
-    public String remedy() {
+    public Remedy remedy() {
         return example.orElseThrow().remedy();
     }
 

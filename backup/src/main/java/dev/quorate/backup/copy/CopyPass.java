@@ -3,6 +3,7 @@ package dev.quorate.backup.copy;
 import com.google.common.io.ByteStreams;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.DigestingInput;
@@ -86,7 +87,9 @@ final class CopyPass {
                     "the target has more than %d objects of cluster %s"
                             .formatted(TARGET_OBJECTS_MAX, layout.cluster()),
                     "Nothing was copied.",
-                    "check who can write to the target, or shorten backup.retention.window");
+                    Remedy.check(
+                            "check who can write to the target, or shorten"
+                                    + " backup.retention.window"));
         }
     }
 
@@ -226,7 +229,7 @@ final class CopyPass {
             throw ErrorCode.UPLOAD_MISMATCH.error(
                     "the target did not return the bytes written to " + key,
                     "The source is unchanged, and the objects copied so far are kept.",
-                    "check the target, then run the same command again");
+                    Remedy.check("check the target, then run the same command again"));
         }
         present.put(key.text(), expected.bytes());
         objects++;

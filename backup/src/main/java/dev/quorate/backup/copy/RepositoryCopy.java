@@ -3,6 +3,7 @@ package dev.quorate.backup.copy;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
@@ -136,7 +137,7 @@ public record RepositoryCopy(
                     : ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
                             "folder %s in the target belongs to another cluster".formatted(cluster),
                             "Nothing was copied.",
-                            "choose another directory or prefix for the copy",
+                            Remedy.check("choose another directory or prefix for the copy"),
                             failed);
         }
     }

@@ -10,6 +10,7 @@ import com.google.common.hash.Hashing;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -31,8 +32,8 @@ import javax.crypto.spec.SecretKeySpec;
 public final class AgeIdentities {
     public static final AgeIdentities NONE = new AgeIdentities(List.of(), List.of());
 
-    private static final String IDENTITY_REMEDY =
-            "run the same command with --identity FILE  # a key file from age-keygen";
+    private static final Remedy IDENTITY_REMEDY =
+            Remedy.repeat().with("--identity", "FILE").comment("a key file from age-keygen");
     private static final int FILE_BYTES_MAX = 1 << 20;
 
     private final List<RecipientStanzaReader> keys;
@@ -119,12 +120,13 @@ public final class AgeIdentities {
         } catch (GeneralSecurityException | IllegalArgumentException wrong) {
             throw refused(
                     "%s:%d: not an age X25519 identity".formatted(file, line),
-                    "use a file with AGE-SECRET-KEY-1... lines from age-keygen; if it is protected"
-                            + " by a passphrase, decrypt it with age -d first");
+                    Remedy.check(
+                            "use a file with AGE-SECRET-KEY-1... lines from age-keygen; if it is"
+                                    + " protected by a passphrase, decrypt it with age -d first"));
         }
     }
 
-    private static OperatorException refused(String problem, String remedy) {
+    private static OperatorException refused(String problem, Remedy remedy) {
         return ErrorCode.CREDENTIALS_INVALID.error(problem, remedy);
     }
 

@@ -6,6 +6,7 @@ import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -61,8 +62,9 @@ public record AgeRecipients(List<String> texts) {
             } catch (GeneralSecurityException | IllegalArgumentException wrong) {
                 throw ErrorCode.USAGE.error(
                         "'%s' is not an age X25519 recipient".formatted(text),
-                        "use the public key from age-keygen: age1 followed by 58 letters and"
-                                + " digits",
+                        Remedy.check(
+                                "use the public key from age-keygen: age1 followed by 58 letters"
+                                        + " and digits"),
                         wrong);
             }
         }

@@ -3,13 +3,15 @@ package dev.quorate.backup.foreign;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -59,7 +61,8 @@ public record ForeignSnapshot(
             throws IOException, InterruptedException {
         if (Files.notExists(file)) {
             throw ErrorCode.FILE_NOT_FOUND.error(
-                    file + " does not exist", "check the path, then run the command again");
+                    file + " does not exist",
+                    Remedy.check("check the path, then run the command again"));
         }
         var database = file;
         try {
@@ -108,8 +111,9 @@ public record ForeignSnapshot(
                         ? Corruption.Category.FOREIGN
                         : finding.kind().category();
         var formats =
-                "use the output of etcdctl snapshot save or a copy of member/snap/db, as it is or"
-                        + " in a gzip, zstd, zip or tar file";
+                Remedy.check(
+                        "use the output of etcdctl snapshot save or a copy of member/snap/db, as it"
+                                + " is or in a gzip, zstd, zip or tar file");
         var place =
                 finding.kind() == Kind.PACKAGING_INVALID
                         ? "at or before byte %d"
@@ -120,15 +124,17 @@ public record ForeignSnapshot(
             case FOREIGN ->
                     ErrorCode.NOT_A_SNAPSHOT.error(
                             "%s is not an etcd snapshot: %s".formatted(file, finding.detail()),
-                            formats + rescue(file));
+                            formats.then(rescue(file)));
             case UNSUPPORTED ->
                     ErrorCode.NOT_A_SNAPSHOT.error(
                             "cannot read %s: %s".formatted(file, finding.detail()), formats);
             case UNSTABLE ->
                     ErrorCode.FAILED.error(
                             "cannot verify %s: %s".formatted(file, finding.detail()),
-                            "cp %s copy.db  # then use the copy"
-                                    .formatted(ShellText.quoted(file.toString())));
+                            Remedy.shell(
+                                            "cp %s copy.db"
+                                                    .formatted(ShellText.quoted(file.toString())))
+                                    .comment("then use the copy"));
             case TRUNCATED, CORRUPT ->
                     ErrorCode.SNAPSHOT_CORRUPT
                             .error(
@@ -137,21 +143,24 @@ public record ForeignSnapshot(
                                                     file,
                                                     place.formatted(finding.offset()),
                                                     finding.detail()),
-                                    "copy the file again from its source, or use another snapshot"
-                                            + rescue(file))
+                                    Remedy.check(
+                                                    "copy the file again from its source, or use"
+                                                            + " another snapshot")
+                                            .then(rescue(file)))
                             .with("offset", finding.offset());
         };
     }
 
     /// Returns an additional line for the remedy if the file is in a member's data directory.
-    private static String rescue(Path file) {
+    private static Remedy rescue(Path file) {
         var path = file.toAbsolutePath().normalize();
         if (!path.endsWith("member/snap/db")) {
-            return "";
+            return Remedy.NONE;
         }
         var directory = path.resolve("../../..").normalize();
-        return "\nquorate dr rescue %s --to-file rescued.db  # if there is no intact copy"
-                .formatted(ShellText.quoted(directory.toString()));
+        return Subcommand.DR_RESCUE
+                .with(directory.toString(), "--to-file", "rescued.db")
+                .comment("if there is no intact copy");
     }
 
     /// Returns the minor version of the etcd that wrote the file, such as `3.5`. The patch version
@@ -195,7 +204,7 @@ public record ForeignSnapshot(
             throw ErrorCode.UNSUPPORTED_VERSION.error(
                     "%s was written by etcd %s, which is not supported"
                             .formatted(file, etcdVersion()),
-                    "restore the file with the tools of etcd " + etcdVersion());
+                    Remedy.check("restore the file with the tools of etcd " + etcdVersion()));
         }
         var source =
                 new Manifest.Source(

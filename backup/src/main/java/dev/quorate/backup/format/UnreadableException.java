@@ -2,6 +2,7 @@ package dev.quorate.backup.format;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.ObjectKey;
 
 /// Signals that a store responds, but does not return one object. This says nothing about the
@@ -15,7 +16,7 @@ public final class UnreadableException extends OperatorException {
     private final transient ObjectKey key;
 
     private UnreadableException(
-            ObjectKey key, ErrorCode code, String problem, String remedy, Exception cause) {
+            ObjectKey key, ErrorCode code, String problem, Remedy remedy, Exception cause) {
         super(code, problem, "The object is not known to be damaged.", remedy, cause);
         this.key = key;
     }
@@ -31,7 +32,7 @@ public final class UnreadableException extends OperatorException {
                 key,
                 ErrorCode.OBJECT_UNREADABLE,
                 problem,
-                "check the backup store and its disks, then run the command again",
+                Remedy.check("check the backup store and its disks, then run the command again"),
                 cause);
     }
 

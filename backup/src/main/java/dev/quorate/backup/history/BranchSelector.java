@@ -2,6 +2,7 @@ package dev.quorate.backup.history;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 
@@ -10,7 +11,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.StringJoiner;
 
 /// Selects the history that a restore or a query reads. It takes the first of these that applies:
 ///
@@ -128,20 +128,22 @@ public record BranchSelector(
     }
 
     private OperatorException forked(List<Branch> undecided) {
-        var remedy = new StringJoiner("\n");
+        Remedy remedy = Remedy.NONE;
         for (var branch : undecided) {
             var owner =
                     branch.recorded() && ownLineage.equals(Optional.of(branch.lineage()))
                             ? "this manager's; "
                             : "";
-            remedy.add(
-                    "run the same command with --branch %s  # %s%s"
-                            .formatted(branch.id(), owner, branch.description()));
+            remedy =
+                    remedy.then(
+                            Remedy.repeat()
+                                    .with("--branch", branch.id())
+                                    .comment(owner + branch.description()));
         }
         return ErrorCode.HISTORY_FORKED.error(
                 "the backups of cluster %s have %d branches with different data, and no running cluster confirms one"
                         .formatted(stored.backups().cluster(), undecided.size()),
                 "Nothing was restored or changed.",
-                remedy.toString());
+                remedy);
     }
 }

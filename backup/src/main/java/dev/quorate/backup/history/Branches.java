@@ -1,6 +1,7 @@
 package dev.quorate.backup.history;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BranchChoice;
@@ -246,8 +247,9 @@ public final class Branches {
                                 "the backups of cluster %s have no branch '%s'"
                                         .formatted(stored.backups().cluster(), Text.printable(id)),
                                 "Nothing was changed.",
-                                "quorate backup window -c %s  # lists the branches"
-                                        .formatted(stored.backups().cluster())));
+                                Subcommand.BACKUP_WINDOW
+                                        .on(stored.backups().cluster())
+                                        .comment("lists the branches")));
     }
 
     /// Returns the history without abandoned branches and minorities. The caller must first rule

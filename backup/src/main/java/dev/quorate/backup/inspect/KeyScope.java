@@ -1,6 +1,7 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.KeyText;
+
 import java.util.Arrays;
 import java.util.List;
 

@@ -2,6 +2,7 @@ package dev.quorate.backup.kubernetes;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.DocumentException;
@@ -138,7 +139,8 @@ public final class EncryptionConfig {
     private static OperatorException invalid(Path file, String reason) {
         return ErrorCode.CREDENTIALS_INVALID.error(
                 "cannot use --encryption-config %s: %s".formatted(file, reason),
-                "pass the file that --encryption-provider-config of kube-apiserver names");
+                Remedy.check(
+                        "pass the file that --encryption-provider-config of kube-apiserver names"));
     }
 
     public static boolean isEncrypted(byte[] value) {

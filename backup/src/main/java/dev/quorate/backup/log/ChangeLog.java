@@ -5,6 +5,8 @@ import com.google.common.collect.Comparators;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.DocumentScan;
 import dev.quorate.backup.catalog.Gap;
@@ -367,7 +369,8 @@ public final class ChangeLog {
                             + " written to "
                             + layout.segment(segment.lineage(), segment.name()),
                     "The segment is not archived yet and remains in the local spool.",
-                    "check the backup store\nquorate backup window -c " + layout.cluster());
+                    Remedy.check("check the backup store")
+                            .then(Subcommand.BACKUP_WINDOW.on(layout.cluster())));
         }
     }
 
@@ -415,7 +418,7 @@ public final class ChangeLog {
                         .formatted(segment.file()),
                 "The segment was not uploaded. Its changes will be fetched again if the cluster is"
                         + " running.",
-                "check the disk that holds the state directory");
+                Remedy.check("check the disk that holds the state directory"));
     }
 
     private Optional<ContentDigest> readBack(ObjectKey key, long bytes) throws IOException {

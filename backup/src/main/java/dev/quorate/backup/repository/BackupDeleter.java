@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
@@ -111,7 +112,8 @@ public final class BackupDeleter {
                 "pruning stopped: backup %s should be retained but is missing from the backup store"
                         .formatted(retainedBackup.id()),
                 "Pruning stopped after deleting %s.".formatted(Text.count(removed, "older object")),
-                "quorate backup list -c %s\nquorate backup now -c %s"
-                        .formatted(repository.cluster(), repository.cluster()));
+                Subcommand.BACKUP_LIST
+                        .on(repository.cluster())
+                        .then(Subcommand.BACKUP_NOW.on(repository.cluster())));
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.BranchChoice;
@@ -487,8 +488,7 @@ public final class BackupRepository {
                     "cannot hold backup %s: it was deleted in the meantime"
                             .formatted(manifest.id()),
                     "No other backup was changed.",
-                    "quorate backup list -c %s  # choose another backup"
-                            .formatted(layout.cluster()));
+                    Subcommand.BACKUP_LIST.on(layout.cluster()).comment("choose another backup"));
         }
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.UnreadObjects;
@@ -71,7 +72,9 @@ public record ControlPlaneFiles(BackupStore store, RepositoryLayout layout) {
                         "cannot decrypt the control plane files of node %s from %s: they are encrypted for the escrow recipient %s"
                                 .formatted(
                                         node, Text.time(savedAt), String.join(" or ", recipients)),
-                        "run the same command with --identity FILE  # the identity of the escrow");
+                        Remedy.repeat()
+                                .with("--identity", "FILE")
+                                .comment("the identity of the escrow"));
             }
             var encrypted = new ByteArrayInputStream(Base64.getDecoder().decode(content));
             try (var in = new GZIPInputStream(identities.decrypt(encrypted))) {

@@ -2,6 +2,7 @@ package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -275,26 +276,29 @@ public final class Escrow {
                 throw refused(
                         ErrorCode.WRONG_IDENTITY,
                         "it is encrypted for other recipients",
-                        "pass the identity of an escrow recipient with --identity FILE; it usually"
-                                + " differs from the identity of the backups");
+                        Remedy.check(
+                                "pass the identity of an escrow recipient with --identity FILE; it"
+                                        + " usually differs from the identity of the backups"));
             }
             throw refused(
                     ErrorCode.ESCROW_DAMAGED,
                     Text.printable(Objects.toString(damaged.getMessage(), "it is corrupt")),
-                    "restore the object from a copy or an earlier version, then run the same"
-                            + " command again");
+                    Remedy.check(
+                            "restore the object from a copy or an earlier version, then run the"
+                                    + " same command again"));
         }
         if (!trusted.contains(signed.signer().fingerprint())) {
             throw refused(
                     ErrorCode.SIGNER_NOT_KNOWN,
                     "it is signed by a key that --trust does not name",
-                    "pass the fingerprint from your copy of the runbook with --trust FINGERPRINT;"
-                            + " if you did, the escrow is forged");
+                    Remedy.check(
+                            "pass the fingerprint from your copy of the runbook with --trust"
+                                    + " FINGERPRINT; if you did, the escrow is forged"));
         }
         return new Opened(signed, sha256(bytes));
     }
 
-    private OperatorException refused(ErrorCode code, String cause, String remedy) {
+    private OperatorException refused(ErrorCode code, String cause, Remedy remedy) {
         var problem = "cannot use %s: %s".formatted(layout.escrow(), cause);
         return code.error(problem, remedy);
     }

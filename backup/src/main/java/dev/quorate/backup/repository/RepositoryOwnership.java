@@ -2,6 +2,8 @@ package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -187,15 +189,24 @@ record RepositoryOwnership(
         throw ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
                 "folder %s in the backup store belongs to another cluster: UID %s, expected %s"
                         .formatted(layout.cluster(), other, uid),
-                "set backup.store to another location in a copy of the spec\nquorate cluster apply -c %s -f COPY\nor, for a single command, pass --store file:///DIR or --store s3://BUCKET/PREFIX"
-                        .formatted(layout.cluster()));
+                Remedy.check("set backup.store to another location in a copy of the spec")
+                        .then(Subcommand.CLUSTER_APPLY.on(layout.cluster()).with("-f", "COPY"))
+                        .then(
+                                Remedy.check(
+                                        "or, for a single command, pass --store file:///DIR or"
+                                                + " --store s3://BUCKET/PREFIX")));
     }
 
     private OperatorException unusable(IOException damaged) {
         return ErrorCode.STORE_DOCUMENT_DAMAGED.error(
                 "cannot read %s: %s".formatted(layout.clusterManifest(), damaged.getMessage()),
-                "if no other cluster uses this folder, delete the object; the next backup writes it again\nquorate backup list -c %s  # shows the backups in the folder"
-                        .formatted(layout.cluster()),
+                Remedy.check(
+                                "if no other cluster uses this folder, delete the object; the next"
+                                        + " backup writes it again")
+                        .then(
+                                Subcommand.BACKUP_LIST
+                                        .on(layout.cluster())
+                                        .comment("shows the backups in the folder")),
                 damaged);
     }
 }

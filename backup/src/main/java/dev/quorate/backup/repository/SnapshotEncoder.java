@@ -5,6 +5,8 @@ import com.github.luben.zstd.ZstdOutputStream;
 import dev.quorate.BackgroundTask;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.repository.SnapshotUploader.Checked;
 import dev.quorate.backup.repository.SnapshotUploader.Draft;
@@ -100,6 +102,7 @@ final class SnapshotEncoder implements ObjectSource {
                 "backup failed: the snapshot file changed on the local disk while it was being"
                         + " uploaded",
                 "No backup was taken. Existing backups are unchanged.",
-                "check the disk that holds the state directory\nquorate backup now -c " + cluster);
+                Remedy.check("check the disk that holds the state directory")
+                        .then(Subcommand.BACKUP_NOW.on(cluster)));
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.KeyCheckValue;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Manifest.Auth;
@@ -125,8 +127,8 @@ public final class SnapshotUploader {
             throw ErrorCode.UPLOAD_MISMATCH.error(
                     "upload of %s failed the read-back check: %s".formatted(data, difference.get()),
                     "No backup was taken. Existing backups are unchanged.",
-                    "check the backup store and the local disk\nquorate backup now -c "
-                            + layout.cluster());
+                    Remedy.check("check the backup store and the local disk")
+                            .then(Subcommand.BACKUP_NOW.on(layout.cluster())));
         }
         context.before().pass();
         var manifest = manifest(draft, encoder.checked(), stored, context.clock().instant());
@@ -204,7 +206,7 @@ public final class SnapshotUploader {
                 "cannot upload %s: the object already exists; another manager may be writing to this repository"
                         .formatted(object),
                 "The existing object was not changed.",
-                "make sure that only one manager backs up this cluster\nquorate backup now -c "
-                        + layout.cluster());
+                Remedy.check("make sure that only one manager backs up this cluster")
+                        .then(Subcommand.BACKUP_NOW.on(layout.cluster())));
     }
 }

@@ -3,6 +3,8 @@ package dev.quorate.backup.repository;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -45,9 +47,10 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         }
 
         /// Returns the remedy for a forged record.
-        public String undo() {
-            return "if the cluster was not adopted on another machine, delete %s from the store, and check who can write there"
-                    .formatted(record);
+        public Remedy undo() {
+            return Remedy.check(
+                    "if the cluster was not adopted on another machine, delete %s from the store, and check who can write there"
+                            .formatted(record));
         }
     }
 
@@ -147,11 +150,19 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
             throw ErrorCode.SIGNER_REPLACED.error(
                     "this manager has stopped writing to the store: " + replaced.get().text(),
                     "The backups are unchanged.",
-                    replaced.get().undo()
-                            + "\nto take the backups back, run cluster adopt again with --trust"
-                            + " FINGERPRINT, which the other manager printed\n"
-                            + "quorate cluster forget %s  # if it was adopted: leaves the backups to the other manager"
-                                    .formatted(layout.cluster()));
+                    replaced.get()
+                            .undo()
+                            .then(
+                                    Remedy.check(
+                                            "to take the backups back, run cluster adopt again with"
+                                                + " --trust FINGERPRINT, which the other manager"
+                                                + " printed"))
+                            .then(
+                                    Subcommand.CLUSTER_FORGET
+                                            .on(layout.cluster())
+                                            .comment(
+                                                    "if it was adopted: leaves the backups to the"
+                                                            + " other manager")));
         }
     }
 

@@ -3,6 +3,8 @@ package dev.quorate.backup.retention;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BackupCorruption;
@@ -187,7 +189,7 @@ public final class Pruner {
         return ErrorCode.HISTORY_FORKED.error(
                 "cannot prune: " + cause,
                 "Nothing was removed.",
-                "quorate backup window -c %s  # lists the branches".formatted(backups.cluster()));
+                Subcommand.BACKUP_WINDOW.on(backups.cluster()).comment("lists the branches"));
     }
 
     private static RetentionCandidate candidate(Backup backup, Catalog catalog) {
@@ -233,7 +235,7 @@ public final class Pruner {
                                     first.lineage(),
                                     Text.duration(policy.window())),
                     "Nothing was removed.",
-                    "quorate backup window -c " + backups.cluster());
+                    Subcommand.BACKUP_WINDOW.on(backups.cluster()));
         }
     }
 
@@ -250,7 +252,7 @@ public final class Pruner {
                             "cannot prune: the store changed after the plan was made, and more"
                                     + " would be removed now",
                             "Nothing was removed.",
-                            "run the command again to review a new plan")
+                            Remedy.check("run the command again to review a new plan"))
                     .as(Failure.REFUSED);
         }
         return execute(plan, before);

@@ -2,6 +2,7 @@ package dev.quorate.backup.schedule;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager.HeldLock;
 
@@ -23,12 +24,12 @@ public interface Job {
     /// @param succeeded true if it succeeded, false if it ended with a warning
     /// @param message a sentence that says what was done or found
     /// @param remedy a suggested command; may be empty
-    record Outcome(boolean succeeded, String message, String remedy) {
+    record Outcome(boolean succeeded, String message, Remedy remedy) {
         public static Outcome succeeded(String message) {
-            return new Outcome(true, message, "");
+            return new Outcome(true, message, Remedy.NONE);
         }
 
-        public static Outcome warning(String message, String remedy) {
+        public static Outcome warning(String message, Remedy remedy) {
             return new Outcome(false, message, remedy);
         }
     }
@@ -53,7 +54,7 @@ public interface Job {
                 throw ErrorCode.PREEMPTED.error(
                         "yielded the cluster lock to a command; the job resumes afterwards",
                         "The work completed so far is kept.",
-                        "");
+                        Remedy.NONE);
             }
         }
     }

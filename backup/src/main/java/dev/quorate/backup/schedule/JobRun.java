@@ -2,6 +2,8 @@ package dev.quorate.backup.schedule;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
+import dev.quorate.Remedy;
+
 import java.time.Instant;
 
 /// The stored record of one run of a schedule.
@@ -21,7 +23,7 @@ public record JobRun(
         Instant endedAt,
         String result,
         @JsonProperty("message") String message,
-        String remedy,
+        Remedy remedy,
         @JsonProperty("user") String user) {
     public static final int FORMAT = 1;
     public static final String SUCCEEDED = "succeeded";

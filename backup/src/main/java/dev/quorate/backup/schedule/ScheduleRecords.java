@@ -1,5 +1,6 @@
 package dev.quorate.backup.schedule;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.RecordLog;
 import dev.quorate.manager.state.StateRecord;
@@ -95,7 +96,7 @@ public record ScheduleRecords(StoredClusterState state) {
     }
 
     private static <T> Optional<T> read(StateRecord<T> file) throws IOException {
-        return file.read("rm %s  # resets the schedule".formatted(file.location()));
+        return file.read(Remedy.shell("rm " + file.location()).comment("resets the schedule"));
     }
 
     private StateRecord<ScheduleStatus> statusFile(JobType kind) {

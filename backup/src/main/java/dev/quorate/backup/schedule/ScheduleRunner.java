@@ -3,6 +3,7 @@ package dev.quorate.backup.schedule;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.ScheduleDecision.Now;
@@ -144,7 +145,7 @@ public final class ScheduleRunner {
                         ? problem.toString()
                         : String.valueOf(problem.getMessage()),
                 "Existing backups were not changed.",
-                "",
+                Remedy.NONE,
                 problem);
     }
 
@@ -183,7 +184,7 @@ public final class ScheduleRunner {
                 true);
     }
 
-    private JobRun entry(Now due, Instant started, String result, String message, String remedy) {
+    private JobRun entry(Now due, Instant started, String result, String message, Remedy remedy) {
         return new JobRun(
                 JobRun.FORMAT,
                 kind.text(),

@@ -2,6 +2,8 @@ package dev.quorate.backup.schedule;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
+import dev.quorate.Remedy;
+
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
@@ -48,7 +50,7 @@ public record ScheduleStatus(
     /// A failure or warning.
     ///
     /// @param remedy a suggested command; may be empty
-    public record Problem(Instant slot, Instant at, String text, String remedy) {}
+    public record Problem(Instant slot, Instant at, String text, Remedy remedy) {}
 
     static ScheduleStatus withoutRuns(Optional<Instant> completedSlot) {
         return new ScheduleStatus(
@@ -91,7 +93,7 @@ public record ScheduleStatus(
     }
 
     /// Records a warning. The slot is completed, because a retry would not help.
-    public ScheduleStatus warning(Instant slot, Instant now, String text, String remedy) {
+    public ScheduleStatus warning(Instant slot, Instant now, String text, Remedy remedy) {
         return new ScheduleStatus(
                 format,
                 Optional.of(slot),
@@ -105,7 +107,7 @@ public record ScheduleStatus(
     }
 
     /// Records a failure. The slot will be retried.
-    public ScheduleStatus failed(Instant slot, Instant now, String text, String remedy) {
+    public ScheduleStatus failed(Instant slot, Instant now, String text, Remedy remedy) {
         return new ScheduleStatus(
                 format,
                 completedSlot,

@@ -2,6 +2,7 @@ package dev.quorate.backup.status;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
@@ -183,8 +184,13 @@ public record LatestBackup(
                                     lost.map(latest -> "backup %s was".formatted(latest.id()))
                                             .orElse("copies were")),
                     "Nothing was stored.",
-                    "findmnt -T %s  # check the mount, mount the disk, then run the command again\nmkdir -m 700 -p %s  # only to start over with an empty repository"
-                            .formatted(root, folder));
+                    Remedy.shell("findmnt -T " + root)
+                            .comment("check the mount, mount the disk, then run the command again")
+                            .then(
+                                    Remedy.shell("mkdir -m 700 -p " + folder)
+                                            .comment(
+                                                    "only to start over with an empty"
+                                                            + " repository")));
         }
     }
 

@@ -4,6 +4,7 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
@@ -70,7 +71,7 @@ public record StoreInventory(
     }
 
     /// Describes the objects that a scan could not read.
-    public record Unread(String problem, String remedy) {}
+    public record Unread(String problem, Remedy remedy) {}
 
     /// An object and its size.
     public record Sample(String key, long bytes) {}

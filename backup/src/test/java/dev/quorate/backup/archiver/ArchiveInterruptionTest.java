@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
@@ -143,7 +144,8 @@ class ArchiveInterruptionTest {
     }
 
     private static OperatorException busy() {
-        return ErrorCode.CLUSTER_BUSY.error("the cluster is locked", "quorate daemon status");
+        return ErrorCode.CLUSTER_BUSY.error(
+                "the cluster is locked", Remedy.check("quorate daemon status"));
     }
 
     @Test

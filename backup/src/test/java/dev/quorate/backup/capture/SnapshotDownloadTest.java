@@ -130,7 +130,7 @@ class SnapshotDownloadTest {
                 .singleElement()
                 .asString()
                 .contains("c-2", "is corrupt", "quorate member replace c-2 -c c");
-        assertThat(download.corruptSource().orElseThrow().remedy())
+        assertThat(download.corruptSource().orElseThrow().remedy().text())
                 .contains("quorate member replace c-2 -c c");
         assertThat(downloaded.members())
                 .extracting(seen -> seen.member().label())
@@ -143,7 +143,7 @@ class SnapshotDownloadTest {
                 .isThrownBy(() -> download(Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3")))
                 .satisfies(problem -> {
                     assertThat(problem.code()).isEqualTo(ErrorCode.SNAPSHOT_CORRUPT);
-                    assertThat(problem.remedy()).contains("quorate member replace c-2");
+                    assertThat(problem.remedy().text()).contains("quorate member replace c-2");
                 });
         assertThat(file).doesNotExist();
     }

@@ -103,7 +103,7 @@ class PlantedRecordsTest {
                         refused -> {
                             assertThat(refused.code())
                                     .isEqualTo(ErrorCode.STORE_OF_ANOTHER_CLUSTER);
-                            assertThat(refused.remedy())
+                            assertThat(refused.remedy().text())
                                     .contains("quorate cluster apply -c prod -f COPY");
                         });
         assertThat(stored.backups.namedSigner()).contains(stored.key.verifyingKey());

@@ -79,7 +79,7 @@ class ScratchDirectoryTest {
                         refused -> {
                             assertThat(refused.problem()).contains("not enough space in");
                             // A different state directory would not know the cluster.
-                            assertThat(refused.remedy()).doesNotContain("QUORATE_HOME");
+                            assertThat(refused.remedy().text()).doesNotContain("QUORATE_HOME");
                         });
     }
 }

@@ -1,7 +1,8 @@
 package dev.quorate.backup.inspect;
 
-import dev.quorate.KeyText;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.KeyText;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

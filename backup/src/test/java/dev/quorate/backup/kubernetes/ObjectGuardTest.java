@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,8 @@ class ObjectGuardTest {
 
     @Test
     void doesNotBlameAnObjectForAnOutage() {
-        var outage = ErrorCode.KUBE_API_UNAVAILABLE.error("connection refused", "retry");
+        var outage =
+                ErrorCode.KUBE_API_UNAVAILABLE.error("connection refused", Remedy.check("retry"));
 
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() ->

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.Catalog;
@@ -165,7 +166,7 @@ class BackupRepositoryTest {
         var valid = GoldenBackup.draft(file, NOON);
         var corrupt =
                 dev.quorate.ErrorCode.SNAPSHOT_CORRUPT
-                        .error("torn", "as it was", "look")
+                        .error("torn", "as it was", Remedy.check("look"))
                         .as(Failure.MISMATCH);
         var draft =
                 new Draft(

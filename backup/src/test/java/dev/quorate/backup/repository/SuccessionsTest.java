@@ -206,7 +206,7 @@ class SuccessionsTest {
                         OperatorException.class,
                         refused -> {
                             assertThat(refused.code()).isEqualTo(ErrorCode.SIGNER_REPLACED);
-                            assertThat(refused.remedy())
+                            assertThat(refused.remedy().text())
                                     .contains(record(replaced).getFileName().toString())
                                     .doesNotContain("SHA256:");
                         });

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
@@ -59,7 +60,7 @@ class UnreadableObjectsTest {
             @Override
             public InputStream open(ObjectKey key, long offset) throws IOException {
                 if (refused.contains(key)) {
-                    throw code.error("the store says " + code, "ask the store");
+                    throw code.error("the store says " + code, Remedy.check("ask the store"));
                 }
                 return super.open(key, offset);
             }

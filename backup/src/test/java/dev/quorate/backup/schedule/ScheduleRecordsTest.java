@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -48,7 +49,7 @@ class ScheduleRecordsTest {
                         .deferred(NOW.plusSeconds(62), "no quorum");
         var failed =
                 ScheduleStatus.NEW.failed(
-                        NOW, NOW, "the store is unreachable", "quorate backup list");
+                        NOW, NOW, "the store is unreachable", Remedy.check("quorate backup list"));
         var pause = SchedulePause.NONE.paused(new SchedulePause.Pause("ann", "audit", NOW));
 
         records.write(JobType.SNAPSHOT, status);
@@ -96,7 +97,7 @@ class ScheduleRecordsTest {
                 .isThrownBy(() -> records.status(JobType.SNAPSHOT))
                 .satisfies(problem -> {
                     assertThat(problem.code()).isEqualTo(ErrorCode.RECORD_DAMAGED);
-                    assertThat(problem.remedy()).contains("rm ", "schedule-snapshot.json");
+                    assertThat(problem.remedy().text()).contains("rm ", "schedule-snapshot.json");
                 });
     }
 
@@ -110,7 +111,7 @@ class ScheduleRecordsTest {
                 NOW,
                 "succeeded",
                 note,
-                "",
+                Remedy.NONE,
                 "daemon");
     }
 }

@@ -2,6 +2,7 @@ package dev.quorate.backup.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.ScheduleDecision.Later;
 import dev.quorate.backup.schedule.ScheduleDecision.Never;
 import dev.quorate.backup.schedule.ScheduleDecision.Now;
@@ -57,14 +58,14 @@ class ScheduleTest {
         var failed = ScheduleStatus.NEW;
         var at = time("11:00");
         for (int minutes : new int[] {1, 2, 4, 8, 16}) {
-            failed = failed.failed(time("11:00"), at, "the store is unreachable", "");
+            failed = failed.failed(time("11:00"), at, "the store is unreachable", Remedy.NONE);
             var next = at.plus(Duration.ofMinutes(minutes));
 
             assertThat(hourly(failed).at(at)).isEqualTo(new Later(next));
             assertThat(hourly(failed).at(next)).isEqualTo(new Now(time("11:00"), Reason.RETRY));
             at = next;
         }
-        var last = failed.failed(time("11:00"), at, "the store is unreachable", "");
+        var last = failed.failed(time("11:00"), at, "the store is unreachable", Remedy.NONE);
 
         assertThat(hourly(last).at(at)).isEqualTo(new Later(time("12:00")));
         assertThat(hourly(last).at(time("12:00"))).isEqualTo(new Now(time("12:00"), Reason.RETRY));
@@ -100,7 +101,8 @@ class ScheduleTest {
     @Test
     void doesNotRetryRunThatEndedWithWarning() {
         var found =
-                ScheduleStatus.NEW.warning(time("11:00"), time("11:01"), "damaged", "quorate ...");
+                ScheduleStatus.NEW.warning(
+                        time("11:00"), time("11:01"), "damaged", Remedy.check("quorate ..."));
 
         assertThat(hourly(found).at(time("11:02"))).isEqualTo(new Later(time("12:00")));
     }
@@ -149,7 +151,7 @@ class ScheduleTest {
     void futureFailureOrDeferralDoesNotDelayRun() {
         var failed =
                 ScheduleStatus.NEW.failed(
-                        time("23:00"), time("23:00"), "the store is unreachable", "");
+                        time("23:00"), time("23:00"), "the store is unreachable", Remedy.NONE);
         var waiting = ScheduleStatus.NEW.deferred(time("23:00"), "no quorum");
 
         assertThat(hourly(failed).at(time("11:05")))

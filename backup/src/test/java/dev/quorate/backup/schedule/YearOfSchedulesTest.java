@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.Job.Task;
 import dev.quorate.backup.schedule.ScheduleDecision.Later;
@@ -149,7 +150,7 @@ class YearOfSchedulesTest {
         }
 
         private static OperatorException problem(Failure failure, ErrorCode code) {
-            return code.error(code.name(), "", "").as(failure);
+            return code.error(code.name(), "", Remedy.NONE).as(failure);
         }
     }
 
@@ -367,7 +368,7 @@ class YearOfSchedulesTest {
                 result.equals("succeeded") ? at.plus(TAKES) : at,
                 result,
                 note,
-                "",
+                Remedy.NONE,
                 "daemon");
     }
 

@@ -3,6 +3,8 @@ package dev.quorate.app;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
@@ -141,12 +143,17 @@ public final class Clusters {
                                 : "no cluster specified, and there are several: "
                                         + String.join(", ", names),
                         names.isEmpty()
-                                ? "quorate cluster adopt NAME --discover  # back up the etcd on"
-                                        + " this machine\n"
-                                        + "quorate cluster create NAME --local 3  # or create a"
-                                        + " cluster\n"
-                                        + ClusterRegistry.RECOVER_MANAGER
-                                : "add -c NAME to the command, for example -c " + names.getFirst());
+                                ? Subcommand.CLUSTER_ADOPT
+                                        .with("NAME", "--discover")
+                                        .comment("back up the etcd on this machine")
+                                        .or(
+                                                Subcommand.CLUSTER_CREATE
+                                                        .with("NAME", "--local", "3")
+                                                        .comment("create a cluster"))
+                                        .then(ClusterRegistry.RECOVER_MANAGER)
+                                : Remedy.check(
+                                        "add -c NAME to the command, for example -c "
+                                                + names.getFirst()));
     }
 
     /// Opens a cluster for a command that needs a capability.
@@ -168,14 +175,18 @@ public final class Clusters {
             throw ErrorCode.CLUSTER_DESTROYED.error(
                     "cluster %s was forgotten".formatted(cluster.name()),
                     "Its backups were not changed.",
-                    "quorate backup list -c " + cluster.name());
+                    Subcommand.BACKUP_LIST.on(cluster.name()));
         }
         if (cluster.record().state() == State.DESTROYED) {
             throw ErrorCode.CLUSTER_DESTROYED.error(
                     "cluster %s was destroyed".formatted(cluster.name()),
                     "Its backups and quarantined data were not changed.",
-                    "%s  # plans a restore as a new cluster\nquorate member quarantine list -c %s  # lists its quarantined data"
-                            .formatted(RestoreSuggestion.latest(cluster.spec()), cluster.name()));
+                    RestoreSuggestion.latest(cluster.spec())
+                            .comment("plans a restore as a new cluster")
+                            .then(
+                                    Subcommand.MEMBER_QUARANTINE_LIST
+                                            .on(cluster.name())
+                                            .comment("lists its quarantined data")));
         }
     }
 }

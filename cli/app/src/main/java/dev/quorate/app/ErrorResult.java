@@ -2,6 +2,7 @@ package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import java.util.Map;
 
@@ -14,7 +15,7 @@ public record ErrorResult(
         int exit,
         String message,
         String unchanged,
-        String remedy,
+        Remedy remedy,
         Map<String, Object> details) {
     public static ErrorResult of(OperatorException error) {
         return new ErrorResult(

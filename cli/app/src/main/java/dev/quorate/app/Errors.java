@@ -2,7 +2,8 @@ package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.release.Machine;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,11 +15,6 @@ import java.util.Objects;
 /// Converts any exception into an error that states its cause and a remedy.
 public final class Errors {
 
-    /// The remedy for a mounted file that the container's user may not access.
-    public static final String CONTAINER_USER =
-            "run the container as the owner of that path: --user UID with Docker, or runAsUser in a"
-                    + " pod";
-
     private Errors() {}
 
     public static OperatorException toOperatorException(Throwable problem) {
@@ -28,7 +24,7 @@ public final class Errors {
                     ErrorCode.INTERRUPTED.error(
                             "interrupted",
                             "Completed steps are kept. The operation stopped at a safe point.",
-                            "run the same command to resume",
+                            Remedy.check("run the same command to resume"),
                             interrupted);
             // An error is wrapped to pass it to another thread, or to picocli.
             case RuntimeException _ when problem.getCause() instanceof Error error ->
@@ -44,8 +40,8 @@ public final class Errors {
                                             .findFirst()
                                             .orElse(""),
                             "Backups cannot be written or read. Existing backups were not changed.",
-                            "reinstall Quorate, including lib/native\n"
-                                    + "quorate doctor  # checks the library",
+                            Remedy.check("reinstall Quorate, including lib/native")
+                                    .then(Subcommand.DOCTOR.run().comment("checks the library")),
                             problem);
             // Directory streams wrap errors that occur during iteration.
             case UncheckedIOException wrapped ->
@@ -56,10 +52,10 @@ public final class Errors {
                     ErrorCode.IO_ERROR.error(
                             "permission denied: " + denied.getFile(),
                             "Nothing else was changed.",
-                            Machine.current().container()
-                                    ? CONTAINER_USER
-                                    : "run the command as the owner of that path, or set"
-                                            + " QUORATE_HOME to a directory that you own",
+                            Remedy.check(
+                                            "run the command as the owner of that path, or set"
+                                                    + " QUORATE_HOME to a directory that you own")
+                                    .inContainer(Remedy.CONTAINER_USER),
                             denied);
             case FileSystemException file ->
                     ErrorCode.IO_ERROR.error(
@@ -70,14 +66,18 @@ public final class Errors {
                                                     ? words(file.getClass().getSimpleName())
                                                     : file.getReason()),
                             "Completed steps are kept. The remaining steps were not started.",
-                            "fix the problem with that path, then run the same command again",
+                            Remedy.check(
+                                    "fix the problem with that path, then run the same command"
+                                            + " again"),
                             file);
             case IOException io ->
                     ErrorCode.IO_ERROR.error(
                             String.valueOf(io.getMessage()),
                             "Completed steps are kept. The remaining steps were not started.",
-                            "quorate doctor  # checks this machine\n"
-                                    + "then run the same command again",
+                            Subcommand.DOCTOR
+                                    .run()
+                                    .comment("checks this machine")
+                                    .then(Remedy.RETRY),
                             io);
             default ->
                     ErrorCode.INTERNAL.error(
@@ -87,7 +87,9 @@ public final class Errors {
                                             problem.getMessage()),
                             "The command may have made changes. Check with 'quorate cluster status"
                                     + " -c NAME'.",
-                            "run the same command with --verbose  # and report the output as a bug",
+                            Remedy.repeat()
+                                    .with("--verbose")
+                                    .comment("and report the output as a bug"),
                             problem);
         };
     }

@@ -2,6 +2,7 @@ package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.DecryptionException;
 import dev.quorate.manager.state.ManagerIdentity;
@@ -53,8 +54,11 @@ final class SharedStates {
             throw EtcdStateSettings.invalid(
                     "cannot use the state at %s: %s has its own clusters"
                             .formatted(store.location(""), root),
-                    "set QUORATE_HOME to another directory\nQUORATE_STATE= quorate state migrate --to %s  # or move these clusters to an unused prefix"
-                            .formatted(store.location("")));
+                    Remedy.check("set QUORATE_HOME to another directory")
+                            .or(
+                                    Remedy.shell("QUORATE_STATE= quorate state migrate")
+                                            .with("--to", store.location(""))
+                                            .comment("move these clusters to an unused prefix")));
         }
     }
 
@@ -77,8 +81,12 @@ final class SharedStates {
         static StateCipher of(String url, Map<String, String> variables) throws IOException {
             var variable = EtcdStateSettings.IDENTITY;
             var remedy =
-                    "set %s to the identity file that all managers of this state share\nage-keygen -o state.key  # only for a new state"
-                            .formatted(variable);
+                    Remedy.check(
+                                    "set %s to the identity file that all managers of this state share"
+                                            .formatted(variable))
+                            .then(
+                                    Remedy.shell("age-keygen -o state.key")
+                                            .comment("only for a new state"));
             var file =
                     EtcdStateSettings.file(variables, variable)
                             .orElseThrow(() ->
@@ -120,8 +128,9 @@ final class SharedStates {
                 throw ErrorCode.WRONG_IDENTITY.error(
                         "%s: %s cannot decrypt the state at %s"
                                 .formatted(EtcdStateSettings.IDENTITY, file, url),
-                        "set %s to the identity file that the other managers use"
-                                .formatted(EtcdStateSettings.IDENTITY),
+                        Remedy.check(
+                                "set %s to the identity file that the other managers use"
+                                        .formatted(EtcdStateSettings.IDENTITY)),
                         failed);
             }
         }

@@ -2,6 +2,7 @@ package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.state.ManagerIdentity;
@@ -85,8 +86,8 @@ public record StateService(Clusters clusters, Map<String, String> variables) {
         if (to.equals(from)) {
             throw ErrorCode.CONFIG_INVALID.error(
                     "QUORATE_STATE already names " + to,
-                    "unset QUORATE_STATE  # to move the state from %s"
-                            .formatted(clusters.stateRoot()));
+                    Remedy.shell("unset QUORATE_STATE")
+                            .comment("to move the state from " + clusters.stateRoot()));
         }
         return to;
     }
@@ -98,7 +99,9 @@ public record StateService(Clusters clusters, Map<String, String> variables) {
     private static OperatorException invalid(String problem) {
         return EtcdStateSettings.invalid(
                 problem,
-                "use --to etcd://HOST:PORT/PREFIX, or set QUORATE_STATE and use --to file:///DIR");
+                Remedy.check(
+                        "use --to etcd://HOST:PORT/PREFIX, or set QUORATE_STATE and use --to"
+                                + " file:///DIR"));
     }
 
     private ManagerState open(String url, Path copies, List<SharedStates> connections)

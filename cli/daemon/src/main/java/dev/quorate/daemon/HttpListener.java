@@ -4,6 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.DashboardAddress;
@@ -186,8 +187,13 @@ public final class HttpListener implements AutoCloseable {
         return ErrorCode.LISTEN_FAILED.error(
                 "cannot listen on %s: %s".formatted(text(address), problem.getMessage()),
                 "The daemon did not start.",
-                "quorate daemon run --listen 127.0.0.1:0  # use any free port\n"
-                        + "quorate daemon run --listen off  # or serve no metrics and no dashboard",
+                Subcommand.DAEMON_RUN
+                        .with("--listen", "127.0.0.1:0")
+                        .comment("use any free port")
+                        .or(
+                                Subcommand.DAEMON_RUN
+                                        .with("--listen", "off")
+                                        .comment("serve no metrics and no dashboard")),
                 problem);
     }
 

@@ -2,6 +2,8 @@ package dev.quorate.web;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.access.Credentials;
 import dev.quorate.app.access.Credentials.Kind;
 
@@ -38,9 +40,10 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
             throw refused(
                     "the dashboard and the API require TLS, except on loopback",
                     certificate.isPresent()
-                            ? "use https:// with the same port"
-                            : "use an SSH tunnel, or start the daemon with --tls-cert and"
-                                    + " --tls-key");
+                            ? Remedy.check("use https:// with the same port")
+                            : Remedy.check(
+                                    "use an SSH tunnel, or start the daemon with --tls-cert and"
+                                            + " --tls-key"));
         }
         // Another name may belong to a site that has pointed its DNS record at this machine.
         var host = HOST.matcher(request.header("Host").orElse(""));
@@ -48,12 +51,13 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
             throw refused(
                     "the Host header names neither loopback nor, with TLS, a host in the"
                             + " certificate",
-                    "quorate ui  # prints the address");
+                    Subcommand.UI.run().comment("prints the address"));
         }
         var origin = (transport == Transport.TLS ? "https://" : "http://") + host.group();
         if (!request.header("Origin").orElse(origin).equalsIgnoreCase(origin)) {
             throw refused(
-                    "the Origin header names another site", "quorate ui  # prints the address");
+                    "the Origin header names another site",
+                    Subcommand.UI.run().comment("prints the address"));
         }
         return Optional.ofNullable(host.group(3)).orElse("default");
     }
@@ -78,7 +82,9 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
         // A link checker or a browser's prefetch must not use up the link. Browsers discard a
         // prefetch that fails.
         if (head || request.header("Sec-Purpose").or(() -> request.header("Purpose")).isPresent()) {
-            throw refused("a preview cannot use a login link", "open the link in a browser");
+            throw refused(
+                    "a preview cannot use a login link",
+                    Remedy.check("open the link in a browser"));
         }
         var session =
                 credentials
@@ -115,14 +121,19 @@ public record AccessControl(Credentials credentials, Optional<ServerCertificate>
         return false;
     }
 
-    private static OperatorException refused(String cause, String remedy) {
+    private static OperatorException refused(String cause, Remedy remedy) {
         return ErrorCode.REQUEST_REFUSED.error("request refused: " + cause, remedy);
     }
 
     private static OperatorException unauthenticated(String problem) {
         return ErrorCode.UNAUTHENTICATED.error(
                 problem,
-                "quorate ui  # on the daemon's machine; prints a login link\n"
-                        + "quorate ui --token  # prints a bearer token for the API");
+                Subcommand.UI
+                        .run()
+                        .comment("on the daemon's machine; prints a login link")
+                        .then(
+                                Subcommand.UI
+                                        .with("--token")
+                                        .comment("prints a bearer token for the API")));
     }
 }

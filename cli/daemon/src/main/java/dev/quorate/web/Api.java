@@ -2,6 +2,7 @@ package dev.quorate.web;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
@@ -107,12 +108,13 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
 
     private static OperatorException invalid(String cause) {
         return ErrorCode.USAGE.error(
-                "invalid parameter: " + cause, "pass times such as 2026-12-26T06:00:00Z");
+                "invalid parameter: " + cause,
+                Remedy.check("pass times such as 2026-12-26T06:00:00Z"));
     }
 
     private static OperatorException notFound(Request request) {
         return ErrorCode.NOT_FOUND.error(
                 "the API has no path " + Text.printable(request.path()),
-                "see /api/v1/openapi.json for the paths");
+                Remedy.check("see /api/v1/openapi.json for the paths"));
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.web;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.state.StateStamp;
 
@@ -42,8 +43,9 @@ public final class ServerCertificate {
             throw unusable.code()
                     .error(
                             "cannot use --tls-cert and --tls-key: " + unusable.problem(),
-                            "pass a PEM certificate for the name of this machine, and its"
-                                    + " unencrypted key",
+                            Remedy.check(
+                                    "pass a PEM certificate for the name of this machine, and its"
+                                            + " unencrypted key"),
                             unusable)
                     .as(Failure.BAD_INPUT);
         }
@@ -55,7 +57,7 @@ public final class ServerCertificate {
         if (Tls.hosts(leaf).isEmpty()) {
             throw ErrorCode.LISTEN_FAILED.error(
                     certificate + " has no subject alternative name",
-                    "use a certificate for the name of this machine");
+                    Remedy.check("use a certificate for the name of this machine"));
         }
         // The server requests no client certificates, so the trusted file does not matter.
         return new Loaded(leaf, Tls.socketFactory(certificate, certificate, key));

@@ -178,7 +178,7 @@ public final class WebServer implements AutoCloseable {
                                 "error: %s\nnext:  %s"
                                         .formatted(
                                                 error.problem(),
-                                                error.remedy().replace("\n", "\nnext:  ")));
+                                                error.remedy().text().replace("\n", "\nnext:  ")));
         return status == 401 ? response.withHeader("WWW-Authenticate", "Bearer") : response;
     }
 

@@ -57,7 +57,7 @@ class HttpListenerTest {
                                 assertThat(refused.failure().exitCode()).isEqualTo(2);
                                 assertThat(refused.problem())
                                         .contains("127.0.0.1:" + taken.getLocalPort());
-                                assertThat(refused.remedy()).contains("--listen off");
+                                assertThat(refused.remedy().text()).contains("--listen off");
                             });
         }
     }

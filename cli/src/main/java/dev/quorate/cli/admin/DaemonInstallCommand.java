@@ -1,5 +1,6 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.Subcommand;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.systemd.DaemonInstaller.Plan;
 import dev.quorate.cli.command.BaseCommand;
@@ -105,7 +106,7 @@ public final class DaemonInstallCommand extends BaseCommand {
                     "no clusters found in %s; the daemon picks up new ones automatically"
                             .formatted(plan.stateDirectory()));
         } else {
-            terminal.note("\nNext: quorate cluster status " + plan.clusters().getFirst());
+            terminal.nextAfterStatus(Subcommand.CLUSTER_STATUS.on(plan.clusters().getFirst()));
         }
     }
 }

@@ -92,7 +92,7 @@ public final class DaemonRunCommand extends BaseCommand {
                 throw problem;
             }
             var failure = Errors.toOperatorException(problem);
-            DaemonLog.failed(failure.withRemedy(complete(failure.remedy())));
+            DaemonLog.failed(failure.withRemedy(forSameStore(failure.remedy())));
             return failure.failure().exitCode();
         }
     }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.status.DaemonStatus;
 import dev.quorate.app.status.ServiceStatus;
@@ -76,7 +77,7 @@ public final class DaemonStatusCommand extends BaseCommand {
                 new Table("CLUSTER", "DECISION", "SINCE", "UNTIL", "REASON")
                         .fitting(output.format, "REASON");
         var next =
-                new ArrayList<String>(
+                new ArrayList<Remedy>(
                         status.running() ? List.of() : List.of(ServiceStatus.START_DAEMON));
         for (var cluster : status.clusters()) {
             if (cluster.decision().isEmpty()) {
@@ -96,12 +97,7 @@ public final class DaemonStatusCommand extends BaseCommand {
                         Text.time(decision.since()),
                         decision.until().map(Text::time).orElse(""),
                         decision.reason());
-                decision.remedy()
-                        .ifPresent(remedy ->
-                                next.add(
-                                        remedy.contains(cluster.name())
-                                                ? remedy
-                                                : remedy + "  # " + cluster.name()));
+                decision.remedy().ifPresent(remedy -> next.add(naming(cluster.name(), remedy)));
             }
         }
         terminal.data(table, "No clusters found.");
@@ -116,18 +112,24 @@ public final class DaemonStatusCommand extends BaseCommand {
                         condition.severity().text(),
                         condition.since().map(Text::time).orElse(""),
                         condition.message());
-                condition
-                        .remedy()
-                        .filter(remedy -> condition.needsAttention() && !next.contains(remedy))
-                        .ifPresent(next::add);
+                if (condition.needsAttention()) {
+                    condition.remedy().ifPresent(next::add);
+                }
             }
         }
         if (status.clusters().stream().anyMatch(cluster -> !cluster.conditions().isEmpty())) {
             terminal.data("");
             terminal.data(conditions);
         }
-        if (!next.isEmpty()) {
-            terminal.note("\nNext: " + String.join("\n", next).replace("\n", "\n      "));
+        terminal.nextAfterStatus(next.stream().collect(Remedy.inOrder()));
+    }
+
+    /// The list has the remedies of all clusters, so each must say which it is for.
+    private static Remedy naming(String cluster, Remedy remedy) {
+        if (remedy.steps().stream().anyMatch(step -> step.cluster().isPresent())) {
+            return remedy;
         }
+        String comment = remedy.steps().getLast().comment();
+        return remedy.comment(comment.isEmpty() ? cluster : cluster + ": " + comment);
     }
 }

@@ -43,7 +43,11 @@ public final class DoctorCommand extends BaseCommand {
                         .fitting(output.format, "VALUE");
         for (var item : report.items()) {
             table.row(
-                    item.check(), item.verdict().name(), item.value(), item.limit(), item.remedy());
+                    item.check(),
+                    item.verdict().name(),
+                    item.value(),
+                    item.limit(),
+                    item.remedy().text());
         }
         terminal().data(table);
     }

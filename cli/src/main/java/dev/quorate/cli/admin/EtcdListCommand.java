@@ -1,5 +1,6 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdReleaseService.Release;
 import dev.quorate.app.ResultJson;
 import dev.quorate.cli.command.BaseCommand;
@@ -40,8 +41,9 @@ public final class EtcdListCommand extends BaseCommand {
         terminal.print(new ResultJson.Items<>(releases), output.format, _ -> printText(releases));
         if (releases.isEmpty()) {
             terminal.next(
-                    "quorate etcd install %s  # optional: 'cluster create' installs etcd automatically"
-                            .formatted(EtcdVersion.DEFAULT));
+                    Subcommand.ETCD_INSTALL
+                            .with(EtcdVersion.DEFAULT)
+                            .comment("optional: 'cluster create' installs etcd automatically"));
         }
         var changed =
                 releases.stream().filter(release -> release.pinned() == Pinned.CHANGED).toList();
@@ -50,8 +52,9 @@ public final class EtcdListCommand extends BaseCommand {
                     "etcd %s in %s has changed since its first use and will not be started"
                             .formatted(release.version(), release.directory()));
             terminal.next(
-                    "quorate etcd install %s --from %s  # if the change is intended"
-                            .formatted(release.version(), release.directory()));
+                    Subcommand.ETCD_INSTALL
+                            .with(release.version(), "--from", release.directory())
+                            .comment("if the change is intended"));
         }
         return changed.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }

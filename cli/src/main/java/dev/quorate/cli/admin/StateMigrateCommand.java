@@ -62,7 +62,7 @@ public final class StateMigrateCommand extends BaseCommand {
                 service.migrate(to, true, caller()),
                 output.format,
                 _ -> terminal.data("Moved and verified " + what));
-        terminal.next(ManagerIdentity.select(plan.to()) + "  # also for every daemon");
+        terminal.next(ManagerIdentity.select(plan.to()).comment("also for every daemon"));
         return ExitCode.DONE;
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.cli.output.ExitCode;
@@ -72,7 +73,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
             if (copied.problems().isEmpty()) {
                 return ExitCode.DONE;
             }
-            suggest("quorate backup verify -c %s --all".formatted(scope.name()));
+            suggest(Subcommand.BACKUP_VERIFY.on(scope.name()).with("--all"));
             return ExitCode.WARNINGS;
         }
     }

@@ -1,6 +1,7 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.cli.option.IdentityOption;
@@ -45,7 +46,7 @@ public final class BackupExportCommand extends RepositoryCommand {
         var target = file.toAbsolutePath().normalize();
         if (Files.exists(target)) {
             throw ErrorCode.FILE_EXISTS.error(
-                    target + " already exists", "choose another path for --to-file");
+                    target + " already exists", Remedy.check("choose another path for --to-file"));
         }
         try (var scope = openTrusted().withIdentities(identity.identities())) {
             var exported = services().backups(scope).export(id, target, terminal());

@@ -3,7 +3,6 @@ package dev.quorate.cli.backup;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
-import dev.quorate.ShellText;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.HistoryRangeOptions;
@@ -18,6 +17,7 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Finds deletions in the key history.
 @Command(
@@ -75,11 +75,14 @@ public final class BackupFindCommand extends RepositoryCommand {
         try (var scope =
                 openForReading().choosing(history.choice()).withIdentities(identity.identities())) {
             var detector = new MassDeletionDetector(quietPeriod, deletionsMin, limit, List.of());
-            var options =
-                    ShellText.arguments(store.arguments())
-                            + ShellText.arguments(trust.arguments(scope))
-                            + ShellText.arguments(history.arguments())
-                            + ShellText.arguments(identity.arguments());
+            List<String> options =
+                    Stream.of(
+                                    store.arguments(),
+                                    trust.arguments(scope),
+                                    history.arguments(),
+                                    identity.arguments())
+                            .flatMap(List::stream)
+                            .toList();
             var found =
                     new KeyHistoryService(scope).findDeletions(query, detector, options, terminal);
             if (output.format.document()) {
@@ -91,8 +94,8 @@ public final class BackupFindCommand extends RepositoryCommand {
             }
             found.newest().map(KeyEventView::historyEnd).ifPresent(terminal::note);
             if (!output.format.document()) {
-                MassDeletionView.notes(found, "-c " + scope.name() + options)
-                        .forEach(terminal::note);
+                MassDeletionView.notes(found).forEach(terminal::note);
+                terminal.next(MassDeletionView.undo(found, scope.name(), options));
             }
             return found.gaps().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
         }

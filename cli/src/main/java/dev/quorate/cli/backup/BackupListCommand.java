@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.backup.BackupService;
@@ -82,7 +83,7 @@ public final class BackupListCommand extends RepositoryCommand {
                                 + " folders: for backups in s3://bucket/etcd/prod, use"
                                 + " s3://bucket/etcd.");
         if (!clusters.isEmpty()) {
-            suggest("quorate backup list -c " + clusters.getFirst().name());
+            suggest(Subcommand.BACKUP_LIST.on(clusters.getFirst().name()));
         }
     }
 

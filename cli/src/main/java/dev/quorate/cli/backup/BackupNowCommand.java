@@ -1,6 +1,7 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.cli.option.WaitOptions;
@@ -58,7 +59,7 @@ public final class BackupNowCommand extends RepositoryCommand {
         try {
             service.latestGood().ifPresent(good -> suggestRestore(cluster, good.id().toString()));
         } catch (OperatorException | IOException unreachable) {
-            suggest("quorate backup list -c " + cluster);
+            suggest(Subcommand.BACKUP_LIST.on(cluster));
         }
     }
 }

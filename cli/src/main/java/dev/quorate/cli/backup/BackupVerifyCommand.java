@@ -1,6 +1,7 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Failure;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.VerifyService;
@@ -169,7 +170,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
             terminal.warning(
                     "%s cannot be restored until the base snapshot is uploaded"
                             .formatted(pending.text()));
-            suggest("quorate backup archive status -c " + cluster);
+            suggest(Subcommand.BACKUP_ARCHIVE_STATUS.on(cluster));
         }
         if (report.ok()) {
             return;
@@ -183,7 +184,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
             terminal.note(
                     "There is no good backup. If the cluster is down, use another copy of the"
                             + " store.");
-            suggest("quorate backup now -c " + cluster);
+            suggest(Subcommand.BACKUP_NOW.on(cluster));
         }
     }
 }

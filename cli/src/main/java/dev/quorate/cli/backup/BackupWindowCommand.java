@@ -1,5 +1,6 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.WindowInfo;
@@ -113,8 +114,10 @@ public final class BackupWindowCommand extends RepositoryCommand {
         var own = undecided.stream().filter(WindowInfo.BranchInfo::own).toList();
         for (var branch : own.isEmpty() ? undecided : own) {
             suggest(
-                    "quorate backup choose-branch %s -c %s  # only if this branch is the real cluster's"
-                            .formatted(branch.id(), cluster));
+                    Subcommand.BACKUP_CHOOSE_BRANCH
+                            .on(cluster)
+                            .with(branch.id())
+                            .comment("only if this branch is the real cluster's"));
         }
     }
 }

@@ -1,10 +1,10 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.KeyText;
 import dev.quorate.Text;
 import dev.quorate.app.backup.HistoryEntry;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
-import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;

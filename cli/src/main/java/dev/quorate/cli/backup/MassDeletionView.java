@@ -1,5 +1,7 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
@@ -7,9 +9,11 @@ import dev.quorate.app.backup.Revisions;
 import dev.quorate.cli.output.Table;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /// Formats bursts of deletions as text.
 final class MassDeletionView {
@@ -31,10 +35,8 @@ final class MassDeletionView {
         return table;
     }
 
-    /// Returns warnings, a summary of the largest burst, and the commands that undo it.
-    ///
-    /// @param source the options that select the backups
-    static List<String> notes(KeyHistoryService.Deletions found, String source) {
+    /// Returns warnings, and a summary of the largest burst.
+    static List<String> notes(KeyHistoryService.Deletions found) {
         var notes = new ArrayList<String>();
         for (var gap : found.gaps()) {
             var revisions = new Revisions(gap.lineage(), gap.firstRevision(), gap.lastRevision());
@@ -49,24 +51,34 @@ final class MassDeletionView {
                     Text.count(found.omitted(), "smaller burst")
                             + " not shown. Increase --limit to see more.");
         }
-        var largest = found.items().stream().max(Comparator.comparingLong(DeletionBurst::keys));
-        if (largest.isPresent()) {
-            var burst = largest.get();
-            notes.add(summary(burst));
-            if (burst.prefix().length() > 1 && burst.overlapsKubernetes()) {
-                // An object becomes terminating some time before its key is deleted.
-                notes.add(
-                        "next:  quorate kube deleted %s --since %s  # prints the kube restore command"
-                                .formatted(
-                                        source,
-                                        Text.time(burst.from().minus(Duration.ofMinutes(15)))));
-                notes.add("or:    " + burst.restoreAll());
-            } else {
-                notes.add("next:  " + burst.restoreAll());
-                notes.add("or:    " + burst.restoreKeys());
-            }
-        }
+        largest(found).map(MassDeletionView::summary).ifPresent(notes::add);
         return notes;
+    }
+
+    /// Returns the commands that undo the largest burst.
+    ///
+    /// @param options select the backups
+    static Remedy undo(KeyHistoryService.Deletions found, String cluster, List<String> options) {
+        Optional<DeletionBurst> largest = largest(found);
+        if (largest.isEmpty()) {
+            return Remedy.NONE;
+        }
+        DeletionBurst burst = largest.get();
+        if (burst.prefix().length() <= 1 || !burst.overlapsKubernetes()) {
+            return burst.restoreAll().or(burst.restoreKeys().comment("restore only these keys"));
+        }
+        // An object becomes terminating some time before its key is deleted.
+        Instant since = burst.from().minus(Duration.ofMinutes(15));
+        return Subcommand.KUBE_DELETED
+                .on(cluster)
+                .withAll(options)
+                .with("--since", Text.time(since))
+                .comment("prints the kube restore command")
+                .or(burst.restoreAll().comment("restore the whole cluster"));
+    }
+
+    private static Optional<DeletionBurst> largest(KeyHistoryService.Deletions found) {
+        return found.items().stream().max(Comparator.comparingLong(DeletionBurst::keys));
     }
 
     private static String summary(DeletionBurst burst) {

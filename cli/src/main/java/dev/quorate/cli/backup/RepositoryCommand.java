@@ -1,5 +1,7 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.cli.command.BaseCommand;
@@ -47,13 +49,13 @@ abstract class RepositoryCommand extends BaseCommand {
     }
 
     /// Suggests a command for the same store.
-    final void suggest(String command) {
-        terminal().next(store.addTo(command));
+    final void suggest(Remedy command) {
+        terminal().next(forSameStore(command));
     }
 
     /// Suggests a restore of a backup. The plan prints the complete command, with a destination.
     final void suggestRestore(String cluster, String id) {
-        suggest("quorate restore plan -c %s --to-snapshot %s".formatted(cluster, id));
+        suggest(Subcommand.RESTORE_PLAN.on(cluster).with("--to-snapshot", id));
     }
 
     /// Warns that the result lacks objects that the store did not return.

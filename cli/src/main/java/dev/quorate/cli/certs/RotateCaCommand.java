@@ -1,5 +1,7 @@
 package dev.quorate.cli.certs;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.certs.CaRotationService;
 import dev.quorate.certs.CaRotation.Phase;
@@ -93,11 +95,17 @@ public final class RotateCaCommand extends CommandGroup {
             if (!change.dryRun) {
                 terminal()
                         .next(
-                                "give every client %s as its CA file, and a new certificate:\nquorate certs issue NAME -c %s --out DIR\n%s  # after that"
-                                        .formatted(
-                                                plan.bundle(),
-                                                cluster.name(),
-                                                Phase.STARTED.nextCommand(cluster.name())));
+                                Remedy.check(
+                                                "give every client %s as its CA file, and a new certificate:"
+                                                        .formatted(plan.bundle()))
+                                        .then(
+                                                Subcommand.CERTS_ISSUE
+                                                        .on(cluster.name())
+                                                        .with("NAME", "--out", "DIR"))
+                                        .then(
+                                                Phase.STARTED
+                                                        .nextCommand(cluster.name())
+                                                        .comment("after that")));
             }
         }
     }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptionService;
@@ -64,14 +65,14 @@ record AdoptionFlow(
         }
         var adopted = service.apply(plan, caller, terminal);
         terminal.print(adopted, format, this::print);
+        String purpose = "starts scheduled snapshots and continuous archiving";
         terminal.next(
                 adopted.daemonRunning()
-                        ? "quorate cluster status " + spec.name()
-                        : "quorate daemon %s  # starts scheduled snapshots and continuous archiving"
-                                .formatted(
-                                        service.binaries().machine().container()
-                                                ? "run"
-                                                : "install"));
+                        ? Subcommand.CLUSTER_STATUS.on(spec.name())
+                        : Subcommand.DAEMON_INSTALL
+                                .run()
+                                .comment(purpose)
+                                .inContainer(Subcommand.DAEMON_RUN.run().comment(purpose)));
         return adopted.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 

@@ -2,6 +2,8 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.NodeDiscovery;
@@ -138,7 +140,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                     terminal.data("Signing key: " + registered.signer());
                 });
         if (!change.dryRun) {
-            terminal.next("quorate backup list -c " + registered.name());
+            terminal.next(Subcommand.BACKUP_LIST.on(registered.name()));
         }
         return ExitCode.DONE;
     }
@@ -190,11 +192,12 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                             true);
         } catch (OperatorException refused) {
             var takeover =
-                    "\nquorate %s --trust FINGERPRINT  # continues them under a new signing key"
-                            .formatted(terminal().arguments());
+                    Remedy.repeat()
+                            .with("--trust", "FINGERPRINT")
+                            .comment("continues them under a new signing key");
             throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
                             && trust.fingerprints().isEmpty()
-                    ? refused.withRemedy(refused.remedy() + takeover)
+                    ? refused.withRemedy(refused.remedy().then(takeover))
                     : refused;
         }
     }

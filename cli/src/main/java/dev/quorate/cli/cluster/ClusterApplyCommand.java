@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ClusterService;
@@ -108,8 +109,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
         var complete = verified && planned.skippedHosts().isEmpty();
         if (!complete) {
             terminal.next(
-                    "quorate certs renew -c %s  # when every host is back; the daemon also does this"
-                            .formatted(cluster.name()));
+                    Subcommand.CERTS_RENEW
+                            .on(cluster.name())
+                            .comment("when every host is back; the daemon also does this"));
         }
         return complete;
     }
@@ -128,7 +130,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
             Text.wrapped(text, "         ").forEach(terminal::note);
         }
         if (!drift.isEmpty()) {
-            terminal.next("quorate member restart -c " + cluster);
+            terminal.next(Subcommand.MEMBER_RESTART.on(cluster));
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.cluster.ClusterCreator;
@@ -126,7 +127,9 @@ public final class ClusterCreateCommand extends ChangeCommand {
                 terminal.next(EscrowService.enable(name));
             }
             terminal.next(
-                    "eval \"$(quorate cluster env -c %s)\"; etcdctl member list".formatted(name));
+                    Remedy.shell(
+                            "eval \"$(quorate cluster env -c %s)\"; etcdctl member list"
+                                    .formatted(name)));
         }
         return ExitCode.DONE;
     }

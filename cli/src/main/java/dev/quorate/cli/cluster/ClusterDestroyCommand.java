@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
@@ -75,7 +76,7 @@ public final class ClusterDestroyCommand extends ChangeCommand {
                     () -> terminal.confirmByName(change, confirm, cluster.name(), warning),
                     subject(cluster) + " destroyed");
             if (!change.dryRun) {
-                terminal.next("quorate member quarantine list -c " + cluster.name());
+                terminal.next(Subcommand.MEMBER_QUARANTINE_LIST.on(cluster.name()));
             }
         }
         return ExitCode.DONE;

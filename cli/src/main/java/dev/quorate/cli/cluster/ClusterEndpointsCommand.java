@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.EndpointService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -104,7 +105,7 @@ public final class ClusterEndpointsCommand extends BaseCommand {
                     _ -> render.apply(config).lines().forEach(terminal::data));
             if (!found.confirmed()) {
                 terminal.warning("the endpoints may be outdated: the cluster has no quorum");
-                terminal.next("quorate cluster status -c " + cluster.name());
+                terminal.next(Subcommand.CLUSTER_STATUS.on(cluster.name()));
             }
             return found.confirmed() ? ExitCode.DONE : ExitCode.WARNINGS;
         }

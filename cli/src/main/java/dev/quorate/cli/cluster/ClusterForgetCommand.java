@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Subcommand;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -59,7 +60,7 @@ public final class ClusterForgetCommand extends ChangeCommand {
                                             + (active
                                                     ? " forgotten; its backups remain"
                                                     : " is already forgotten")));
-            terminal.next("quorate backup list -c " + cluster.name());
+            terminal.next(Subcommand.BACKUP_LIST.on(cluster.name()));
         }
         return ExitCode.DONE;
     }

@@ -90,7 +90,7 @@ public final class ClusterHistoryCommand extends BaseCommand {
                                     entry.reason().isEmpty() ? "" : ": " + entry.reason()));
         }
         if (!item.remedy().isEmpty()) {
-            terminal.data("  next: " + item.remedy().replace("\n", "\n        "));
+            terminal.data("  next: " + item.remedy().text().replace("\n", "\n        "));
         }
     }
 }

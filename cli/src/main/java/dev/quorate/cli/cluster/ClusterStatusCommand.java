@@ -70,6 +70,6 @@ public final class ClusterStatusCommand extends BaseCommand {
                 .forEach(terminal::data);
         terminal.data("");
         MemberTable.print(terminal, status.members(), format);
-        status.next().ifPresent(next -> terminal.note("\nNext: " + next.replace("\n", "\n      ")));
+        status.next().ifPresent(terminal::nextAfterStatus);
     }
 }

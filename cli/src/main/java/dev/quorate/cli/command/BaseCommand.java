@@ -1,13 +1,14 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.KeyText;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.wiring.Services;
-import dev.quorate.KeyText;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -138,9 +139,11 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
         return new Terminal(spec.commandLine(), environment());
     }
 
-    /// Completes the commands in a remedy. See [CommandSuggester].
-    public final String complete(String remedy) {
-        return new CommandSuggester(spec.commandLine(), environment()).complete(remedy);
+    /// Renders a remedy whose commands must use the store that this command was given.
+    public final Remedy forSameStore(Remedy remedy) {
+        return new CommandSuggester(spec.commandLine(), environment())
+                .rendererForSameStore()
+                .render(remedy);
     }
 
     /// Returns an error for bad arguments, which exits with code 2.

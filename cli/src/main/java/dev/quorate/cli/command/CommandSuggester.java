@@ -1,35 +1,26 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.Errors;
+import dev.quorate.RemedyRenderer;
 import dev.quorate.ShellText;
 import dev.quorate.cli.option.IdentityOption;
-import dev.quorate.manager.plan.RestoreSuggestion;
+import dev.quorate.cli.option.StoreOptions;
 
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/// Completes suggested commands with what only the command line knows: the arguments of the running
+/// Gives the [RemedyRenderer] what only the command line knows: the arguments of the running
 /// command, and its identity files.
-record CommandSuggester(CommandLine commandLine, Environment environment) {
-    /// The phrase with which lower layers ask for the running command with one more option.
-    private static final Pattern REPEAT =
-            Pattern.compile("(?m)^run the same command with (sudo|(--\\S+).*?)(?=$|  #)");
-
-    /// Matches a command that reads a given store and names no key, up to its comment.
-    private static final Pattern READS_STORE =
-            Pattern.compile(
-                    "(?m)^(?:next:)? *quorate (?:restore|kube|dr status|backup"
-                            + " (?:list|show|log|find|window|verify|export|archive))(?=.* -c )(?=.*"
-                            + " --store )(?!.* --trust[ =]).*?(?=$|  #)");
-
+record CommandSuggester(CommandLine commandLine, Environment environment)
+        implements RemedyRenderer.RunningCommand {
     private static final String IDENTITY = "--identity";
     private static final String TRUST = "--trust";
 
@@ -39,11 +30,11 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
     /// Returns the quoted arguments without the options that answer or suppress a prompt. A
     /// suggested command may run much later, when its plan has changed, so it must ask again.
     String arguments() {
-        return argumentsWithout("--confirm");
+        return ShellText.arguments(repeatedWith(List.of())).strip();
     }
 
-    /// @param option an option with a value to omit as well
-    private String argumentsWithout(String option) {
+    /// @param options the options with a value to omit as well
+    List<String> wordsWithout(Set<String> options) {
         var kept = new ArrayList<String>();
         var words = commandLine.getParseResult().originalArgs().iterator();
         while (words.hasNext()) {
@@ -52,7 +43,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
             if (word.equals("--")) {
                 kept.add(word);
                 words.forEachRemaining(kept::add);
-            } else if (name.equals("--confirm") || name.equals(option)) {
+            } else if (name.equals("--confirm") || options.contains(name)) {
                 if (word.equals(name) && words.hasNext()) {
                     words.next();
                 }
@@ -61,52 +52,69 @@ record CommandSuggester(CommandLine commandLine, Environment environment) {
                 kept.add(word.replaceFirst("^(-v*)y", "$1"));
             }
         }
-        return ShellText.arguments(kept).strip();
+        return kept;
     }
 
-    /// Returns the remedy with commands that run as printed.
-    String complete(String remedy) {
-        var identities = given(IDENTITY);
-        var inherited = environment.variables().getOrDefault(IdentityOption.VARIABLE, "");
-        if (identities.isEmpty() && !inherited.isEmpty()) {
-            identities = List.of(IDENTITY, inherited);
+    @Override
+    public List<String> repeatedWith(List<String> added) {
+        OptionSpec option =
+                added.isEmpty() ? null : commandLine.getCommandSpec().findOption(added.getFirst());
+        if (option == null || (option.arity().max() == 0 && !offers(added.getFirst()))) {
+            return wordsWithout(Set.of());
         }
-        var completed =
-                identities.isEmpty()
-                        ? RestoreSuggestion.withIdentity(remedy, this::encrypted)
-                        : RestoreSuggestion.withIdentity(remedy, ShellText.arguments(identities));
-        var trust =
-                commandLine.getCommand() instanceof BaseCommand command && command.unverified()
-                        ? List.of(TRUST, "FINGERPRINT")
-                        : given(TRUST);
-        completed =
-                READS_STORE
-                        .matcher(completed)
-                        .replaceAll("$0" + Matcher.quoteReplacement(ShellText.arguments(trust)));
-        return REPEAT.matcher(completed)
-                .replaceAll(phrase -> Matcher.quoteReplacement(repeat(phrase)));
+        String name = option.longestName();
+        List<String> words = wordsWithout(REPLACED.contains(name) ? Set.of(name) : Set.of());
+        return Stream.concat(words.stream(), added.stream()).toList();
+    }
+
+    @Override
+    public boolean offers(String option) {
+        OptionSpec found = commandLine.getCommandSpec().findOption(option);
+        return found != null && found.originalStringValues().isEmpty();
+    }
+
+    /// Returns the renderer for commands that use the store in the spec.
+    RemedyRenderer renderer() {
+        return renderer(List.of(), List.of());
+    }
+
+    private RemedyRenderer renderer(List<String> store, List<String> storeTime) {
+        var access = new RemedyRenderer.Access(store, storeTime, identities(), trust());
+        return new RemedyRenderer(
+                environment.services().machine().place(),
+                this::encrypted,
+                access,
+                Optional.of(this));
+    }
+
+    RemedyRenderer rendererForSameStore() {
+        for (CommandSpec mixin : commandLine.getCommandSpec().mixins().values()) {
+            if (mixin.userObject() instanceof StoreOptions store) {
+                return renderer(store.location(), store.timeArguments());
+            }
+        }
+        return renderer();
+    }
+
+    private List<String> identities() {
+        String inherited = environment.variables().getOrDefault(IdentityOption.VARIABLE, "");
+        if (given(IDENTITY).isEmpty() && !inherited.isEmpty()) {
+            return List.of(IDENTITY, inherited);
+        }
+        return given(IDENTITY);
+    }
+
+    private List<String> trust() {
+        if (commandLine.getCommand() instanceof BaseCommand command && command.unverified()) {
+            return List.of(TRUST, "FINGERPRINT");
+        }
+        return given(TRUST);
     }
 
     private List<String> given(String option) {
         var given = commandLine.getParseResult().matchedOption(option);
         return (given == null ? List.<String>of() : given.originalStringValues())
                 .stream().flatMap(value -> List.of(option, value).stream()).toList();
-    }
-
-    private String repeat(MatchResult phrase) {
-        var option = phrase.group(2);
-        if (option == null) {
-            return environment.services().machine().container()
-                    ? Errors.CONTAINER_USER
-                    : "sudo quorate " + arguments();
-        }
-        var spec = commandLine.getCommandSpec().findOption(option);
-        return spec == null || (spec.arity().max() == 0 && !spec.originalStringValues().isEmpty())
-                ? "quorate " + arguments()
-                : "quorate %s %s"
-                        .formatted(
-                                REPLACED.contains(option) ? argumentsWithout(option) : arguments(),
-                                phrase.group(1));
     }
 
     private boolean encrypted(String name) {

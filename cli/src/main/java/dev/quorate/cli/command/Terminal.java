@@ -3,6 +3,9 @@ package dev.quorate.cli.command;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.cli.option.ConfirmOptions;
@@ -24,8 +27,10 @@ import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /// Prints a command's output and prompts for confirmation. Results go to standard output, and
 /// everything else to standard error.
@@ -119,10 +124,7 @@ public final class Terminal implements ProgressListener {
     /// Prints a line on standard error.
     @Override
     public void note(String line) {
-        err.println(
-                line.startsWith("next:")
-                        ? new CommandSuggester(commandLine, environment).complete(line)
-                        : line);
+        err.println(line);
         err.flush();
     }
 
@@ -133,8 +135,33 @@ public final class Terminal implements ProgressListener {
 
     /// Prints a remedy, which may have several lines, on standard error.
     @Override
-    public void next(String remedy) {
-        report(Kind.NEXT, new CommandSuggester(commandLine, environment).complete(remedy));
+    public void next(Remedy remedy) {
+        if (!remedy.isEmpty()) {
+            report(Kind.NEXT, rendered(remedy));
+        }
+    }
+
+    /// Prints the remedy below a status screen.
+    public void nextAfterStatus(Remedy remedy) {
+        if (!remedy.isEmpty()) {
+            note("\nNext: " + rendered(remedy).replace("\n", "\n      "));
+        }
+    }
+
+    private String rendered(Remedy remedy) {
+        return new CommandSuggester(commandLine, environment)
+                .renderer().render(remedy).lines().stream()
+                        .map(Text::printable)
+                        .collect(Collectors.joining("\n"));
+    }
+
+    /// Returns the running command without `--dry-run`.
+    public Remedy realRun() {
+        var words =
+                new ArrayList<>(
+                        new CommandSuggester(commandLine, environment).repeatedWith(List.of()));
+        words.remove("--dry-run");
+        return Remedy.rerun(ShellText.arguments(words).strip());
     }
 
     @Override
@@ -150,13 +177,13 @@ public final class Terminal implements ProgressListener {
 
     @Override
     public Scope interruptible(String state) {
-        var again = arguments();
+        String again = rendered(Remedy.repeat());
         return ShutdownHook.of(() -> {
             if (environment.terminal()) {
                 note("");
                 note("error: interrupted");
                 note("       " + state);
-                note("next:  quorate " + again);
+                report(Kind.NEXT, again);
             }
         });
     }
@@ -248,6 +275,6 @@ public final class Terminal implements ProgressListener {
     }
 
     private OperatorException unconfirmed(String problem) {
-        return ErrorCode.UNCONFIRMED.error(problem, "quorate " + arguments());
+        return ErrorCode.UNCONFIRMED.error(problem, Remedy.repeat());
     }
 }

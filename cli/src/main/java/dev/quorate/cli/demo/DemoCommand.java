@@ -1,8 +1,9 @@
 package dev.quorate.cli.demo;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Text;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
@@ -289,7 +290,7 @@ public final class DemoCommand extends BaseCommand {
                 throw ErrorCode.VERIFICATION_FAILED.error(
                         "key %s is missing or has the wrong value after the restore".formatted(key),
                         "Only the demo's own clusters were changed.",
-                        "report this as a bug, with the output above");
+                        Remedy.check("report this as a bug, with the output above"));
             }
         }
     }

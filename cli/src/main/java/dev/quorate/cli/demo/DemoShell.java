@@ -3,7 +3,9 @@ package dev.quorate.cli.demo;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Stopwatch;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Environment;
@@ -149,7 +151,7 @@ final class DemoShell implements AutoCloseable {
         throw ErrorCode.FAILED.error(
                 "'quorate %s' exited with code %d".formatted(line, output.exit()),
                 "Only the demo's own clusters in %s were changed.".formatted(stateRoot),
-                "quorate doctor  # checks this machine");
+                Subcommand.DOCTOR.run().comment("checks this machine"));
     }
 
     private Output execute(String line) {
@@ -198,7 +200,8 @@ final class DemoShell implements AutoCloseable {
         Thread.interrupted();
         try {
             if (keep) {
-                terminal.next("QUORATE_HOME=%s quorate cluster list".formatted(stateRoot));
+                terminal.next(
+                        Remedy.check("QUORATE_HOME=%s quorate cluster list".formatted(stateRoot)));
             } else {
                 cleanUp();
             }

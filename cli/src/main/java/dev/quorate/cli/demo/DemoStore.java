@@ -3,6 +3,7 @@ package dev.quorate.cli.demo;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoredObject;
@@ -23,8 +24,9 @@ record DemoStore(StoreAddress address) {
             if (objects.findAny().isPresent()) {
                 throw ErrorCode.ALREADY_EXISTS.error(
                         "%s/%s is not empty".formatted(address, cluster),
-                        "choose an empty location with --store file:///DIR or --store"
-                                + " s3://BUCKET/PREFIX");
+                        Remedy.check(
+                                "choose an empty location with --store file:///DIR or --store"
+                                        + " s3://BUCKET/PREFIX"));
             }
         }
     }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.host;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.host.Servers;
@@ -55,7 +56,7 @@ public final class HostTrustCommand extends ChangeCommand {
     private HostTrust trust() throws IOException {
         if (ssh.isEmpty()) {
             var servers = Servers.read(clusters(), source.file, source.cluster);
-            return new HostTrust(clusters(), servers.hosts(), servers.option());
+            return new HostTrust(clusters(), servers.hosts(), servers.trustCommand());
         }
         if (source.file != null || source.cluster != null) {
             throw usageError("--ssh cannot be used with -c or -f");
@@ -67,7 +68,8 @@ public final class HostTrustCommand extends ChangeCommand {
                                 ExternalSpec.host(
                                         target.host(), target.host(), Optional.of(target)))
                         .toList();
-        return new HostTrust(clusters(), hosts, SshTarget.option(targets));
+        return new HostTrust(
+                clusters(), hosts, Subcommand.HOST_TRUST.with("--ssh", SshTarget.list(targets)));
     }
 
     @Override

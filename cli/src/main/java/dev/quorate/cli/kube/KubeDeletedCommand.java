@@ -5,7 +5,6 @@ import dev.quorate.app.backup.KubeDeletionService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.HistoryOptions;
@@ -25,6 +24,8 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
 
 /// Implements `quorate kube deleted`.
 @Command(
@@ -74,12 +75,15 @@ public final class KubeDeletedCommand extends BaseCommand {
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             markIfUnverified(scope);
-            var options =
-                    ShellText.arguments(store.arguments())
-                            + ShellText.arguments(trust.arguments(scope))
-                            + ShellText.arguments(history.arguments())
-                            + ShellText.arguments(identity.arguments())
-                            + ShellText.arguments(storage.arguments());
+            List<String> options =
+                    Stream.of(
+                                    store.arguments(),
+                                    trust.arguments(scope),
+                                    history.arguments(),
+                                    identity.arguments(),
+                                    storage.arguments())
+                            .flatMap(List::stream)
+                            .toList();
             var found =
                     new KubeDeletionService(scope)
                             .find(query, storage.decoder(scope), options, terminal);
@@ -113,7 +117,7 @@ public final class KubeDeletedCommand extends BaseCommand {
             }
             found.items().reversed().stream()
                     .max(Comparator.comparingInt(incident -> incident.objects().size()))
-                    .ifPresent(largest -> terminal.next(Text.printable(largest.restore())));
+                    .ifPresent(largest -> terminal.next(largest.restore()));
             return found.gaps().isEmpty() && found.warnings().isEmpty()
                     ? ExitCode.DONE
                     : ExitCode.WARNINGS;
@@ -130,7 +134,7 @@ public final class KubeDeletedCommand extends BaseCommand {
                     (incident.timed() ? "" : "≤") + Text.time(incident.time()),
                     Text.number(incident.objects().size()),
                     Long.toString(incident.revisionBefore()),
-                    wide ? incident.restore() : incident.summary());
+                    wide ? incident.restore().text() : incident.summary());
         }
         return table;
     }

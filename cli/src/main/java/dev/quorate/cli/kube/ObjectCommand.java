@@ -6,7 +6,6 @@ import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectReport;
 import dev.quorate.app.kube.ObjectService;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.cli.command.BaseCommand;
@@ -106,7 +105,7 @@ abstract class ObjectCommand extends BaseCommand {
                 ObjectFilter.parse(
                         objects == null ? "" : unescaped(objects),
                         namespace == null ? "" : unescaped(namespace)),
-                ShellText.arguments(source) + ShellText.arguments(storage.arguments()));
+                Stream.concat(source.stream(), storage.arguments().stream()).toList());
     }
 
     /// Adds the saved encryption keys of the backups that are open.

@@ -1,5 +1,6 @@
 package dev.quorate.cli.member;
 
+import dev.quorate.Subcommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -18,7 +19,7 @@ final class EvenVoterWarning {
         terminal.warning(
                 "%d voters tolerate no more failures than %d; use an odd number"
                         .formatted(spec.members(), spec.members() - 1));
-        terminal.next("quorate cluster scale %d -c %s".formatted(spec.members() + 1, spec.name()));
+        terminal.next(Subcommand.CLUSTER_SCALE.on(spec.name()).with(spec.members() + 1));
         return ExitCode.WARNINGS;
     }
 }

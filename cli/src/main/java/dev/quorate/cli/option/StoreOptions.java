@@ -1,6 +1,5 @@
 package dev.quorate.cli.option;
 
-import dev.quorate.ShellText;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -18,8 +17,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /// The options that select a backup store other than the one in the spec.
 public final class StoreOptions {
@@ -28,15 +25,6 @@ public final class StoreOptions {
         /// @param cluster null for the only cluster
         StoreAddress configuredStore(@Nullable String cluster) throws IOException;
     }
-
-    /// Matches commands that accept these options. Schedule commands always use the spec's store.
-    private static final Pattern COMMAND =
-            Pattern.compile(
-                    "quorate (?:backup (?!schedule|accept-loss)|restore |kube |dr )[^;:#\\n]*?-c"
-                            + " [a-z0-9-]+");
-
-    private static final Pattern WRITING =
-            Pattern.compile("quorate backup (?:now|prune|hold|release|import)\\b");
 
     @Option(
             names = "--store",
@@ -164,11 +152,17 @@ public final class StoreOptions {
     /// Returns the given options as command-line arguments.
     public List<String> arguments() {
         var arguments = location();
-        time.ifPresent(past -> add(arguments, "--store-time", past.toString()));
+        arguments.addAll(timeArguments());
         return arguments;
     }
 
-    private List<String> location() {
+    /// Returns `--store-time` with an absolute time, if it was given.
+    public List<String> timeArguments() {
+        return time.map(past -> List.of("--store-time", past.toString())).orElse(List.of());
+    }
+
+    /// Returns the given options except `--store-time`.
+    public List<String> location() {
         var arguments = new ArrayList<String>();
         add(arguments, "--store", store);
         add(arguments, "--s3-endpoint", endpoint);
@@ -181,20 +175,6 @@ public final class StoreOptions {
         add(arguments, "--s3-kms-key-id", kmsKeyId);
         add(arguments, "--s3-storage-class", storageClass);
         return arguments;
-    }
-
-    /// Adds the given options to the commands in a remedy, so that they use the same store.
-    public String addTo(String next) {
-        return next.contains("--store")
-                ? next
-                : COMMAND.matcher(next)
-                        .replaceAll(found ->
-                                Matcher.quoteReplacement(
-                                        found.group()
-                                                + ShellText.arguments(
-                                                        WRITING.matcher(found.group()).lookingAt()
-                                                                ? location()
-                                                                : arguments())));
     }
 
     private static void add(List<String> arguments, String name, @Nullable String value) {

@@ -2,12 +2,12 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillResult;
 import dev.quorate.backup.catalog.DrillRecord;
-import dev.quorate.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -30,8 +30,10 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Implements `quorate dr drill`.
 @Command(
@@ -129,28 +131,40 @@ public final class DrDrillCommand extends BaseCommand {
     /// Suggests what to do about Kubernetes objects, and returns whether any is undecodable.
     private boolean advise(DrillRecord drill, BackupScope scope) {
         var found = drill.kubernetes().orElseThrow();
-        var options =
-                " -c %s --to-revision %s@%d"
-                                .formatted(scope.name(), drill.lineage(), drill.revision())
-                        + ShellText.arguments(store.arguments())
-                        + ShellText.arguments(trust.arguments())
-                        + ShellText.arguments(history.arguments())
-                        + ShellText.arguments(identity.arguments());
+        List<String> options =
+                Stream.concat(
+                                Stream.of(
+                                        "--to-revision", drill.lineage() + "@" + drill.revision()),
+                                Stream.of(
+                                                store.arguments(),
+                                                trust.arguments(),
+                                                history.arguments(),
+                                                identity.arguments())
+                                        .flatMap(List::stream))
+                        .toList();
         if (found.unchecked() > 0 && !found.files().isEmpty()) {
             terminal()
                     .next(
-                            "quorate dr drill%s --identity FILE  # the identity of the escrow"
-                                    .formatted(options));
+                            Subcommand.DR_DRILL
+                                    .on(scope.name())
+                                    .withAll(options)
+                                    .with("--identity", "ESCROW_IDENTITY")
+                                    .comment("the identity of the escrow"));
         }
         if (found.undecryptable() > 0) {
             terminal()
                     .next(
-                            "quorate backup now -c %s  # saves the keys that the nodes have now"
-                                    .formatted(scope.name()));
+                            Subcommand.BACKUP_NOW
+                                    .on(scope.name())
+                                    .comment("saves the keys that the nodes have now"));
         }
         if (found.undecryptable() + found.undecodable() > 0) {
             terminal()
-                    .next("quorate kube list%s  # names the unreadable objects".formatted(options));
+                    .next(
+                            Subcommand.KUBE_LIST
+                                    .on(scope.name())
+                                    .withAll(options)
+                                    .comment("names the unreadable objects"));
         }
         return found.undecodable() > 0;
     }
@@ -178,7 +192,7 @@ public final class DrDrillCommand extends BaseCommand {
                             "an in-place restore would be refused: "
                                     + Text.printable(error.problem()));
             // The further lines are ways to restore in spite of the problem.
-            error.remedy().lines().findFirst().ifPresent(terminal()::next);
+            terminal().next(error.remedy().first());
             return ExitCode.WARNINGS;
         }
     }

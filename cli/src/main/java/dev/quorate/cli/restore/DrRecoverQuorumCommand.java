@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Subcommand;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.output.ExitCode;
@@ -85,7 +86,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                                 terminal.data(
                                         "Cluster \"%s\" has quorum again; no data was lost"
                                                 .formatted(cluster.name()));
-                                terminal.next("quorate cluster status -c " + cluster.name());
+                                terminal.next(Subcommand.CLUSTER_STATUS.on(cluster.name()));
                             });
                     return ExitCode.DONE;
                 }

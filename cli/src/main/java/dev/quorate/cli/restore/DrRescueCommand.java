@@ -105,10 +105,7 @@ public final class DrRescueCommand extends BaseCommand {
                 terminal.print(
                         diagnosis, output.format, _ -> terminal.data("Nothing was changed."));
                 if (file == null) {
-                    terminal.next(
-                            "quorate "
-                                    + terminal.arguments().replaceFirst(" --dry-run\\b", "")
-                                    + " --to-file rescued.db");
+                    terminal.next(terminal.realRun().with("--to-file", "rescued.db"));
                 }
                 return ExitCode.DONE;
             }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -64,7 +65,7 @@ public final class DrStatusCommand extends BaseCommand {
             } else {
                 terminal.data("No drills found for cluster \"%s\".".formatted(scope.name()));
                 if (scope.cluster().isPresent()) {
-                    terminal.next(store.addTo("quorate dr drill -c " + scope.name()));
+                    terminal.next(forSameStore(Subcommand.DR_DRILL.on(scope.name())));
                 }
             }
             return history.lastPassed() ? ExitCode.DONE : ExitCode.WARNINGS;

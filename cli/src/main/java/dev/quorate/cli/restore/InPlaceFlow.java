@@ -2,6 +2,8 @@ package dev.quorate.cli.restore;
 
 import static dev.quorate.cli.restore.RestoreView.field;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.cluster.ClusterService;
@@ -146,10 +148,7 @@ final class InPlaceFlow {
         }
         plan.restore()
                 .ifPresentOrElse(
-                        restore ->
-                                RestoreView.plan(restore).stream()
-                                        .map(store::addTo)
-                                        .forEach(lines::add),
+                        restore -> RestoreView.plan(restore).forEach(lines::add),
                         () ->
                                 lines.add(
                                         field(
@@ -204,16 +203,13 @@ final class InPlaceFlow {
                                         + " with the source: the cluster was compacted after the"
                                         + " restore");
         var undo =
-                "\nquorate restore undo -c %s  # to return to the state before this command"
-                        .formatted(result.cluster());
-        var remaining =
-                result.remainingCommands().stream()
-                        .map(line -> line + "\n")
-                        .collect(Collectors.joining());
+                Subcommand.RESTORE_UNDO
+                        .on(result.cluster())
+                        .comment("to return to the state before this command");
+        Remedy remaining = result.remaining();
         terminal.next(
                 remaining
-                        + "quorate cluster status -c "
-                        + result.cluster()
-                        + (recovery ? "" : undo));
+                        .then(Subcommand.CLUSTER_STATUS.on(result.cluster()))
+                        .then(recovery ? Remedy.NONE : undo));
     }
 }

@@ -1,10 +1,10 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.KeyText;
 import dev.quorate.Text;
 import dev.quorate.app.restore.KeyItem;
 import dev.quorate.app.restore.KeyRestoreResult;
 import dev.quorate.app.restore.KeyRestoreService;
-import dev.quorate.KeyText;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Format;
 import dev.quorate.restore.keys.BackupKey;
@@ -131,7 +131,7 @@ record KeyRestoreView(Terminal terminal, Format format) {
             terminal.data(
                     "Skipped %s that another client changed during the restore"
                             .formatted(Text.count(result.changedMeanwhile(), "key")));
-            terminal.next("%s --dry-run".formatted(plan.command()));
+            terminal.next(plan.command().with("--dry-run"));
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
@@ -245,5 +247,16 @@ final class RestoreOptions {
                 local == null ? 0 : local,
                 Optional.ofNullable(file),
                 Optional.ofNullable(caDirectory));
+    }
+
+    /// Returns `restore run` with the result of [#repeated].
+    static Remedy runCommand(Map<String, List<String>> options) {
+        var others = new LinkedHashMap<>(options);
+        List<String> cluster = others.remove("--cluster");
+        Remedy run =
+                cluster == null
+                        ? Subcommand.RESTORE_RUN.run()
+                        : Subcommand.RESTORE_RUN.on(cluster.getLast());
+        return run.withAll(others.values().stream().flatMap(List::stream).toList());
     }
 }

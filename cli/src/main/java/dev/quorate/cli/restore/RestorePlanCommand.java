@@ -1,9 +1,9 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
-import dev.quorate.ShellText;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -15,6 +15,8 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,6 +24,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /// Implements `quorate restore plan`.
 @Command(
@@ -74,9 +77,7 @@ public final class RestorePlanCommand extends BaseCommand {
                             preview,
                             output.format,
                             _ -> {
-                                RestoreView.plan(preview).stream()
-                                        .map(store::addTo)
-                                        .forEach(terminal::data);
+                                RestoreView.plan(preview).forEach(terminal::data);
                                 terminal.next(next);
                             });
                 }
@@ -90,7 +91,7 @@ public final class RestorePlanCommand extends BaseCommand {
     }
 
     /// Returns the command that runs this plan: the same options, and whatever a run needs besides.
-    private String runCommand(RestoreService service, RestorePreview.Reachable preview)
+    private Remedy runCommand(RestoreService service, RestorePreview.Reachable preview)
             throws IOException {
         var name = service.scope().name();
         var options =
@@ -99,28 +100,27 @@ public final class RestorePlanCommand extends BaseCommand {
         if (preview.inputs().plan().point().chain().base().manifest().encryption().isPresent()) {
             options.putIfAbsent("--identity", List.of("--identity", "FILE"));
         }
-        var destination = "";
-        if (preview.inputs().request().destination() instanceof RestoreRequest.Undecided) {
-            var managed =
-                    preview.inputs().source().filter(source -> source.can(Capability.PROVISION));
-            if (managed.isEmpty()) {
-                destination = " --to-file %s-restored.db".formatted(name);
-            } else if (managed.get().onServers()) {
-                options.remove("--etcd-version");
-                destination =
-                        " --as %s -f SPEC  # SPEC is a spec file with this name, the new hosts and version %s"
-                                .formatted(
-                                        service.freeName(),
-                                        preview.inputs().plan().options().version());
-            } else {
-                destination =
-                        " --as %s --local %d"
-                                .formatted(
-                                        service.freeName(), managed.get().membersForNewCluster());
-            }
+        if (!(preview.inputs().request().destination() instanceof RestoreRequest.Undecided)) {
+            return RestoreOptions.runCommand(options);
         }
-        return "quorate restore run"
-                + ShellText.arguments(options.values().stream().flatMap(List::stream).toList())
-                + destination;
+        Optional<ClusterSpec> managed =
+                preview.inputs().source().filter(source -> source.can(Capability.PROVISION));
+        if (managed.isEmpty()) {
+            return RestoreOptions.runCommand(options).with("--to-file", name + "-restored.db");
+        }
+        if (!managed.get().onServers()) {
+            return RestoreOptions.runCommand(options)
+                    .with(
+                            "--as",
+                            service.freeName(),
+                            "--local",
+                            managed.get().membersForNewCluster());
+        }
+        options.remove("--etcd-version");
+        EtcdVersion version = preview.inputs().plan().options().version();
+        return RestoreOptions.runCommand(options)
+                .with("--as", service.freeName(), "-f", "SPEC")
+                .comment(
+                        "SPEC is a spec file with this name, the new hosts and version " + version);
     }
 }

@@ -2,11 +2,13 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.restore.ManualRestore;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
-import dev.quorate.ShellText;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
@@ -22,7 +24,6 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -89,10 +90,7 @@ public final class RestoreRunCommand extends BaseCommand {
         var terminal = terminal();
         try (var cluster = clusters().open(flow.option.required())) {
             var options = RestoreOptions.repeated(spec.commandLine(), cluster.name(), target);
-            var command =
-                    "quorate restore run"
-                            + ShellText.arguments(
-                                    options.values().stream().flatMap(List::stream).toList());
+            var command = RestoreOptions.runCommand(options);
             var manual = ManualRestore.of(cluster, command, services().clock().instant());
             if (manual.isPresent()) {
                 throw printed(manual.get());
@@ -141,7 +139,7 @@ public final class RestoreRunCommand extends BaseCommand {
             var plan = service.plan(request, change.lockTimeout(), terminal);
             var preview = plan.preview();
             if (!change.dryRun || !output.format.document()) {
-                RestoreView.plan(preview).stream().map(store::addTo).forEach(terminal::note);
+                RestoreView.plan(preview).forEach(terminal::note);
             }
             if (change.dryRun) {
                 terminal.print(preview, output.format, _ -> terminal.data("Nothing was changed."));
@@ -175,7 +173,7 @@ public final class RestoreRunCommand extends BaseCommand {
             var _ = services().backups(scope).create(caller(), Duration.ofMinutes(1), terminal);
         } catch (OperatorException failed) {
             terminal.warning("the restored cluster has no backup yet: " + failed.problem());
-            terminal.next("quorate backup now -c " + name);
+            terminal.next(Subcommand.BACKUP_NOW.on(name));
         }
     }
 
@@ -198,16 +196,18 @@ public final class RestoreRunCommand extends BaseCommand {
         result.cluster()
                 .ifPresent(name ->
                         terminal.next(
-                                "eval \"$(quorate cluster env -c %s)\"; etcdctl member list"
-                                        .formatted(name)));
+                                Remedy.shell(
+                                        "eval \"$(quorate cluster env -c %s)\"; etcdctl member list"
+                                                .formatted(name))));
         result.file()
                 .ifPresent(file ->
                         terminal.next(
-                                "%s snapshot restore %s --data-dir DIR"
-                                        .formatted(
-                                                version.restoresWithEtcdutl()
-                                                        ? "etcdutl"
-                                                        : "ETCDCTL_API=3 etcdctl",
-                                                ShellText.quoted(file))));
+                                Remedy.shell(
+                                        "%s snapshot restore %s --data-dir DIR"
+                                                .formatted(
+                                                        version.restoresWithEtcdutl()
+                                                                ? "etcdutl"
+                                                                : "ETCDCTL_API=3 etcdctl",
+                                                        ShellText.quoted(file)))));
     }
 }

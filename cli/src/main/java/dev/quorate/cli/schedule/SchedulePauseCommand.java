@@ -1,5 +1,6 @@
 package dev.quorate.cli.schedule;
 
+import dev.quorate.Subcommand;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -52,7 +53,8 @@ public final class SchedulePauseCommand extends BaseCommand {
                                 .formatted(paused.schedule(), paused.cluster()));
         terminal()
                 .next(
-                        "quorate backup schedule resume %s -c %s"
-                                .formatted(paused.schedule(), paused.cluster()));
+                        Subcommand.BACKUP_SCHEDULE_RESUME
+                                .on(paused.cluster())
+                                .with(paused.schedule()));
     }
 }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 class MassDeletionViewTest {
     private static List<String> notes(boolean clusterExists) {
@@ -31,9 +32,13 @@ class MassDeletionViewTest {
                         Instant.EPOCH,
                         Instant.EPOCH.plusSeconds(2),
                         true);
-        var items = List.of(DeletionBurst.of(burst, "dev", clusterExists, onServers, false, ""));
-        return MassDeletionView.notes(
-                new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty()), "-c dev");
+        var items =
+                List.of(DeletionBurst.of(burst, "dev", clusterExists, onServers, false, List.of()));
+        var found = new KeyHistoryService.Deletions(items, 0, List.of(), Optional.empty());
+        return Stream.concat(
+                        MassDeletionView.notes(found).stream(),
+                        MassDeletionView.undo(found, "dev", List.of()).lines().stream())
+                .toList();
     }
 
     /// A key that was created and deleted within the burst is not in any earlier revision.
@@ -53,7 +58,9 @@ class MassDeletionViewTest {
 
     @Test
     void suggestsRestoringIntoTheClusterOnlyIfItExists() {
-        assertThat(notes(true).getLast()).endsWith("--to-revision 40 --into dev");
-        assertThat(notes(false).getLast()).endsWith("--to-revision 40");
+        assertThat(notes(true).getLast())
+                .endsWith("--to-revision 40 --into dev  # or restore only these keys");
+        assertThat(notes(false).getLast())
+                .endsWith("--to-revision 40  # or restore only these keys");
     }
 }

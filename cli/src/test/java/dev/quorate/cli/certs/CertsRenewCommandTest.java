@@ -220,7 +220,7 @@ class CertsRenewCommandTest {
                                                     ProgressListener.NONE));
 
             assertThat(failed.unchanged()).startsWith("This run has taken no step.");
-            assertThat(failed.remedy()).isEqualTo("run the same command again");
+            assertThat(failed.remedy().text()).isEqualTo("run the same command again");
         }
     }
 

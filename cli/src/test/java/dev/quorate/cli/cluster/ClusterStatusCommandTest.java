@@ -9,6 +9,7 @@ import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.startup.TrainingCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.TestPorts;
@@ -152,7 +153,7 @@ class ClusterStatusCommandTest {
                 .satisfies(condition -> {
                     assertThat(condition.path("severity").asString()).isEqualTo("critical");
                     assertThat(condition.path("since").asString()).endsWith("Z");
-                    assertThat(condition.path("remedy").asString())
+                    assertThat(RemedyJson.text(condition.path("remedy")))
                             .isEqualTo(
                                     "quorate daemon install  # or, without systemd: quorate daemon"
                                             + " run");
@@ -166,7 +167,7 @@ class ClusterStatusCommandTest {
         var status = expectVerdict("DEGRADED", 3, "MemberUnhealthy");
         assertThat(status.path("members").findValuesAsString("state"))
                 .containsExactly("HEALTHY", "UNREACHABLE", "UNREACHABLE");
-        assertThat(status.path("next").asString().lines())
+        assertThat(RemedyJson.text(status.path("next")).lines())
                 .hasSize(2)
                 .allMatch(line -> line.startsWith("quorate member logs "));
         assertThat(status(false, "")).contains("at least 1/3 healthy");
@@ -195,7 +196,8 @@ class ClusterStatusCommandTest {
 
         var status = expectVerdict("DEGRADED", 3, "LifecycleIncomplete");
 
-        assertThat(status.path("next").asString()).startsWith("quorate cluster destroy " + NAME);
+        assertThat(RemedyJson.text(status.path("next")))
+                .startsWith("quorate cluster destroy -c " + NAME);
     }
 
     @Test

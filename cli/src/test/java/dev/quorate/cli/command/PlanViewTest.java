@@ -2,6 +2,7 @@ package dev.quorate.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.plan.PlanPreview;
@@ -52,7 +53,8 @@ class PlanViewTest {
         var plan =
                 new PlanPreview(
                         List.of(stop(reason), stop("short")),
-                        new Refuse(dev.quorate.ErrorCode.QUORUM_LOST, reason, "none"));
+                        new Refuse(
+                                dev.quorate.ErrorCode.QUORUM_LOST, reason, Remedy.check("none")));
 
         var lines = PlanView.lines(plan);
 

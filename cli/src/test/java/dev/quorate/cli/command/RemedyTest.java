@@ -3,6 +3,8 @@ package dev.quorate.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.cli.Main;
 import dev.quorate.cli.Shell;
 import dev.quorate.io.DurableFiles;
@@ -31,11 +33,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The commands that errors suggest can be run as printed. The test cluster has no running members.
 class RemedyTest {
@@ -134,7 +138,8 @@ class RemedyTest {
                         .asCommandLineList()
                         .getLast();
 
-        assertThat(command.<BaseCommand>getCommand().complete(remedy)).isEqualTo(completed);
+        assertThat(command.<BaseCommand>getCommand().forSameStore(parse(remedy)).text())
+                .isEqualTo(completed);
     }
 
     @ParameterizedTest
@@ -156,7 +161,9 @@ class RemedyTest {
                 .containsExactly(Path.of(file));
         assertThat(
                         command.<BaseCommand>getCommand()
-                                .complete("quorate dr drill -c dev --identity FILE"))
+                                .forSameStore(
+                                        Subcommand.DR_DRILL.on("dev").with("--identity", "FILE"))
+                                .text())
                 .isEqualTo("quorate dr drill -c dev --identity " + file);
     }
 
@@ -224,7 +231,7 @@ class RemedyTest {
     private Shell.Result goOn(Shell.Result result) {
         var named =
                 Pattern.compile(
-                                "quorate (.+)  # resume it\\s+quorate cluster destroy dev  # or"
+                                "quorate (.+)  # resume it\\s+quorate cluster destroy -c dev  # or"
                                         + " abandon it")
                         .matcher(result.err());
         assertThat(named.find()).as(result.err()).isTrue();
@@ -337,7 +344,7 @@ class RemedyTest {
 
         assertThat(result.err())
                 .containsSubsequence(
-                        "quorate cluster destroy dev  # finish it",
+                        "quorate cluster destroy -c dev  # finish it",
                         "quorate cluster apply -c dev  # or keep the cluster");
     }
 
@@ -398,7 +405,7 @@ class RemedyTest {
                                 "refused",
                                 "QUORUM_LOST",
                                 "quorum lost",
-                                "start its hosts",
+                                Remedy.check("start its hosts"),
                                 Instant.EPOCH,
                                 Optional.empty()));
         shell.register("broken");
@@ -659,5 +666,31 @@ class RemedyTest {
         assertThat(resumed.exit()).as(resumed.err()).isZero();
         assertThat(shell.run("cluster", "history", "dev", "--steps").out())
                 .contains("moving the racks", "racks moved");
+    }
+
+    /// Converts a cell of a test's table.
+    private static Remedy parse(String line) {
+        String[] parts = line.split("  # ", 2);
+        String comment = parts.length > 1 ? parts[1] : "";
+        if (parts[0].endsWith(" with sudo")) {
+            return Remedy.repeatAsRoot().comment(comment);
+        }
+        var words = new ArrayList<>(List.of(parts[0].split(" ")));
+        if (line.startsWith("run the same command with ")) {
+            return Remedy.repeat().withAll(words.subList(5, words.size())).comment(comment);
+        }
+        Subcommand command =
+                Stream.of(Subcommand.values())
+                        .filter(each -> line.startsWith("quorate " + each.text() + " "))
+                        .findFirst()
+                        .orElseThrow();
+        words.subList(0, 1 + command.text().split(" ").length).clear();
+        int option = words.indexOf("-c");
+        if (option < 0) {
+            return command.run().withAll(words).comment(comment);
+        }
+        String cluster = words.get(option + 1);
+        words.subList(option, option + 2).clear();
+        return command.on(cluster).withAll(words).comment(comment);
     }
 }

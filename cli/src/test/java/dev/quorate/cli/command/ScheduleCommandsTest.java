@@ -3,6 +3,7 @@ package dev.quorate.cli.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Failure;
+import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.backup.schedule.JobRun;
@@ -86,7 +87,10 @@ class ScheduleCommandsTest {
                 "2026-03-28T01:30:00Z",
                 _ -> {
                     throw dev.quorate.ErrorCode.STORE_UNREACHABLE
-                            .error("the store does not answer", "Nothing was stored.", "mount it")
+                            .error(
+                                    "the store does not answer",
+                                    "Nothing was stored.",
+                                    Remedy.check("mount it"))
                             .as(Failure.STORE_UNREACHABLE);
                 });
 

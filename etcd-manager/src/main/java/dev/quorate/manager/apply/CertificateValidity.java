@@ -1,6 +1,8 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Kind;
@@ -29,9 +31,13 @@ public final class CertificateValidity {
     private CertificateValidity() {}
 
     /// Returns the remedy for a CA that is outside its validity.
-    public static String caRemedy(String cluster) {
-        return "timedatectl  # check this machine's clock, and correct it if it is wrong\nquorate certs rotate-ca start -c %s  # if the clock is correct; the data is kept"
-                .formatted(cluster);
+    public static Remedy caRemedy(String cluster) {
+        return Remedy.shell("timedatectl")
+                .comment("check this machine's clock, and correct it if it is wrong")
+                .then(
+                        Subcommand.CERTS_ROTATE_CA_START
+                                .on(cluster)
+                                .comment("if the clock is correct; the data is kept"));
     }
 
     /// Reads the certificates of a managed cluster, or the client certificate of an external one.
@@ -60,13 +66,16 @@ public final class CertificateValidity {
         var renew =
                 !spec.can(Capability.ISSUE_CERTIFICATES)
                         ? spec.requireExternal()
-                                        .refreshCommand(spec.name())
-                                        .map(command -> command + "\n")
-                                        .orElse("")
-                                + "check this machine's clock; if it is correct, renew the"
-                                + " certificate with the tool that issued it"
-                        : "quorate certs renew -c %s  # if this machine's clock is correct"
-                                .formatted(spec.name());
+                                .refreshCommand(spec.name())
+                                .orElse(Remedy.NONE)
+                                .then(
+                                        Remedy.check(
+                                                "check this machine's clock; if it is correct,"
+                                                    + " renew the certificate with the tool that"
+                                                    + " issued it"))
+                        : Subcommand.CERTS_RENEW
+                                .on(spec.name())
+                                .comment("if this machine's clock is correct");
         for (var certificate : certificates) {
             var needed =
                     switch (certificate.kind()) {
@@ -104,7 +113,7 @@ public final class CertificateValidity {
                         new Refuse(
                                 ErrorCode.FILE_NOT_FOUND,
                                 "TLS connections fail: the state has no certificate for " + member,
-                                "quorate certs renew -c " + spec.name()));
+                                Subcommand.CERTS_RENEW.on(spec.name())));
             }
         }
         return Stream.concat(

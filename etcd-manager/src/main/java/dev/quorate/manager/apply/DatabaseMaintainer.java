@@ -2,6 +2,8 @@ package dev.quorate.manager.apply;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.etcd.Etcd;
@@ -42,8 +44,9 @@ public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRun
             throw ErrorCode.STEP_FAILED.error(
                     "cannot %s: %s".formatted(step.summary(), error),
                     unchanged,
-                    "quorate cluster status -c %s\nrun the same command again to resume"
-                            .formatted(spec.name()),
+                    Subcommand.CLUSTER_STATUS
+                            .on(spec.name())
+                            .then(Remedy.check("run the same command again to resume")),
                     failed);
         }
     }

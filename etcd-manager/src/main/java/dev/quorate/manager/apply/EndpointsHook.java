@@ -1,6 +1,7 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.observe.ClusterView;
@@ -94,8 +95,9 @@ public record EndpointsHook(
                             ErrorCode.HOOK_FAILED,
                             "cannot remove %s while clients may still use it: %s"
                                     .formatted(leaving.get().member().label(), problem.get()),
-                            "fix or remove spec.hooks.endpointsChanged, then run the same command"
-                                    + " again"));
+                            Remedy.check(
+                                    "fix or remove spec.hooks.endpointsChanged, then run the same"
+                                            + " command again")));
         }
         return ends ? Optional.of(decision) : Optional.empty();
     }

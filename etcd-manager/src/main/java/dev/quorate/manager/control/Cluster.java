@@ -4,6 +4,7 @@ import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.MemberCertificates;
@@ -154,7 +155,7 @@ public final class Cluster implements AutoCloseable {
                                     state.name(),
                                     external ? "external" : "managed",
                                     state.specFile()),
-                    "undo the changes to " + state.specFile());
+                    Remedy.check("undo the changes to " + state.specFile()));
         }
         return state.onThisMachine(spec);
     }
@@ -357,7 +358,7 @@ public final class Cluster implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw ErrorCode.INTERRUPTED.error(
                     "interrupted while waiting for the lock on cluster %s".formatted(name()),
-                    "run the same command again",
+                    Remedy.check("run the same command again"),
                     interrupted);
         }
     }

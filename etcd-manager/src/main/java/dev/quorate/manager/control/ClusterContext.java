@@ -3,6 +3,8 @@ package dev.quorate.manager.control;
 import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.DatabaseMaintainer;
 import dev.quorate.manager.apply.EndpointsHook;
@@ -509,28 +511,29 @@ public record ClusterContext(
                     "the members serve unverified data: " + mismatch.problem(),
                     mismatch.remedy());
         }
-        var last = record.inPlace().orElseThrow();
-        var undo = "restore undo -c " + record.name();
-        var undoes =
-                last.request().equals(ClusterRecord.Request.UNDO) || last.command().equals(undo);
         return new Decision.Refuse(
                 ErrorCode.UNFINISHED,
                 "the in-place restore of cluster \"%s\" has not finished".formatted(record.name()),
-                "quorate %s  # resume it%s%s"
-                        .formatted(
-                                last.command(),
-                                !record.external()
-                                                && last.command()
-                                                        .matches(
-                                                                ".* (-f|--file|--from-file|--identity)["
-                                                                    + " =].*")
-                                        ? "\nquorate dr recover-quorum -c %s  # if the files in that command are gone"
-                                                .formatted(record.name())
-                                        : "",
-                                undoes
-                                        ? ""
-                                        : "\nquorate %s  # or return to the state before it"
-                                                .formatted(undo)));
+                finishOrUndo(record));
+    }
+
+    private static Remedy finishOrUndo(ClusterRecord record) {
+        ClusterRecord.InPlace last = record.inPlace().orElseThrow();
+        Remedy recover = Subcommand.DR_RECOVER_QUORUM.on(record.name());
+        Remedy undo =
+                Subcommand.RESTORE_UNDO.on(record.name()).comment("return to the state before it");
+        // Only the hosts know of this restore, so there is no command to run again.
+        if (last.request().equals(ClusterRecord.Request.UNKNOWN)) {
+            return record.external() ? undo : recover.comment("resume it").or(undo);
+        }
+        Remedy resume = Remedy.rerun(last.command()).comment("resume it");
+        if (last.request().equals(ClusterRecord.Request.UNDO)) {
+            return resume;
+        }
+        if (!record.external() && !last.request().equals(ClusterRecord.Request.RECOVERY)) {
+            resume = resume.then(recover.comment("if that command needs files that are gone"));
+        }
+        return resume.or(undo);
     }
 
     private OperatorException unfinished(Operation operation) throws IOException {
@@ -554,19 +557,24 @@ public record ClusterContext(
                             Intent.MoveLeader _ ->
                             "created";
                 };
+        Remedy resume =
+                operation.intent() instanceof Intent.Create
+                        ? Subcommand.OPS_RESUME.with(operation.id())
+                        : Remedy.rerun(operation.command());
         return ErrorCode.UNFINISHED.error(
                 "cluster %s is not fully %s: operation %s, started at %s, was interrupted"
                         .formatted(name(), verb, operation.id(), Text.time(operation.openedAt())),
                 operation.intent() instanceof Intent.Destroy
                                 && cancelsDestroy(new Intent.Reconcile())
-                        ? "quorate cluster destroy %1$s  # to finish destroying it\nquorate cluster apply -c %1$s  # to keep the cluster"
-                                .formatted(name())
-                        : "quorate %s  # resume it\nquorate cluster destroy %s  # or abandon it"
-                                .formatted(
-                                        operation.intent() instanceof Intent.Create
-                                                ? "ops resume " + operation.id()
-                                                : operation.command(),
-                                        name()));
+                        ? Subcommand.CLUSTER_DESTROY
+                                .on(name())
+                                .comment("to finish destroying it")
+                                .then(
+                                        Subcommand.CLUSTER_APPLY
+                                                .on(name())
+                                                .comment("to keep the cluster"))
+                        : resume.comment("resume it")
+                                .or(Subcommand.CLUSTER_DESTROY.on(name()).comment("abandon it")));
     }
 
     static void mergeAppliedIndexes(Map<MemberId, Long> indexes, ClusterView view) {

@@ -3,6 +3,8 @@ package dev.quorate.manager.control;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
@@ -45,9 +47,10 @@ import java.util.stream.Stream;
 /// Bootstrapping the members is a separate operation.
 public final class ClusterRegistry {
     /// The remedy for a state that has no clusters.
-    public static final String RECOVER_MANAGER =
-            "quorate dr recover-manager --store URL --identity FILE --trust FINGERPRINT"
-                    + "  # if the manager's state was lost";
+    public static final Remedy RECOVER_MANAGER =
+            Subcommand.DR_RECOVER_MANAGER
+                    .with("--store", "URL", "--identity", "FILE", "--trust", "FINGERPRINT")
+                    .comment("if the manager's state was lost");
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterRegistry.class);
 
@@ -72,7 +75,9 @@ public final class ClusterRegistry {
             throw ErrorCode.NO_SUCH_CLUSTER.error(
                     "cluster \"%s\" not found in %s"
                             .formatted(name, managerState.stateStore().location("")),
-                    managerState.clusters().isEmpty() ? RECOVER_MANAGER : "quorate cluster list");
+                    managerState.clusters().isEmpty()
+                            ? RECOVER_MANAGER
+                            : Subcommand.CLUSTER_LIST.run());
         }
         return connector.open(managerState, known.get());
     }
@@ -138,8 +143,12 @@ public final class ClusterRegistry {
                         "cannot choose free ports: the ports of cluster %s are unknown: %s"
                                 .formatted(cluster, unreadable.problem()))
                 .withRemedy(
-                        unreadable.remedy()
-                                + "\nor specify the hosts and ports yourself with -f FILE");
+                        unreadable
+                                .remedy()
+                                .or(
+                                        Remedy.check(
+                                                "specify the hosts and ports yourself with -f"
+                                                        + " FILE")));
     }
 
     /// Like [#specs], but skips unreadable specs. This is safe for short-lived members, because a
@@ -206,8 +215,9 @@ public final class ClusterRegistry {
                 throw ErrorCode.CONFLICT.error(
                         "cannot add host %s: one of its ports is used by cluster %s"
                                 .formatted(taken.get().name(), other),
-                        "run the same command again to choose other ports, or change the ports in"
-                                + " your spec file");
+                        Remedy.check(
+                                "run the same command again to choose other ports, or change the"
+                                        + " ports in your spec file"));
             }
         }
     }
@@ -371,7 +381,9 @@ public final class ClusterRegistry {
                                         name,
                                         stored.fingerprint(),
                                         key.verifyingKey().fingerprint()),
-                        "pass the registered key, or set QUORATE_HOME to an empty directory");
+                        Remedy.check(
+                                "pass the registered key, or set QUORATE_HOME to an empty"
+                                        + " directory"));
             }
             state.write(spec);
             if (before.isEmpty()) {
@@ -464,8 +476,11 @@ public final class ClusterRegistry {
                 : ErrorCode.CLUSTER_EXISTS.error(
                         "cluster \"%s\" is already adopted with different settings"
                                 .formatted(spec.name()),
-                        "quorate cluster forget %s  # keeps the backups; then adopt it again with the new settings"
-                                .formatted(spec.name()));
+                        Subcommand.CLUSTER_FORGET
+                                .on(spec.name())
+                                .comment(
+                                        "keeps the backups; then adopt it again with the new"
+                                                + " settings"));
     }
 
     /// Returns a real path relative to a directory, or empty if it is outside.
@@ -564,6 +579,6 @@ public final class ClusterRegistry {
     private static OperatorException exists(String name) {
         return ErrorCode.CLUSTER_EXISTS.error(
                 "cluster \"%s\" already exists".formatted(name),
-                "quorate cluster list  # then choose another name");
+                Subcommand.CLUSTER_LIST.run().comment("then choose another name"));
     }
 }

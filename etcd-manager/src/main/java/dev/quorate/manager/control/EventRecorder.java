@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
@@ -67,13 +68,14 @@ final class EventRecorder {
                     Optional.of(
                             status("refused", code.name(), hazard, remedy, now, Optional.empty()));
             case Wait(var reason, var deadline, var idle) when idle ->
-                    Optional.of(status("waiting", "", reason, "", now, Optional.of(deadline)));
+                    Optional.of(
+                            status("waiting", "", reason, Remedy.NONE, now, Optional.of(deadline)));
             case Wait _, Proceed _, Converged _ -> Optional.empty();
         };
     }
 
     void healthy(String text, Instant now) throws IOException {
-        settle(status("healthy", "", text, "", now, Optional.empty()));
+        settle(status("healthy", "", text, Remedy.NONE, now, Optional.empty()));
     }
 
     private void settle(ReconcileStatus status) throws IOException {
@@ -97,11 +99,11 @@ final class EventRecorder {
     }
 
     void acting(String text, Instant now) throws IOException {
-        publish(status("acting", "", text, "", now, Optional.empty()));
+        publish(status("acting", "", text, Remedy.NONE, now, Optional.empty()));
     }
 
     void waiting(String text, Instant now, Optional<Instant> until) throws IOException {
-        publish(status("waiting", "", text, "", now, until));
+        publish(status("waiting", "", text, Remedy.NONE, now, until));
     }
 
     /// Records a wait for a condition that may be short-lived or flapping.
@@ -124,7 +126,7 @@ final class EventRecorder {
                 && state.reconcileStatus().filter(last::sameDecision).isPresent();
     }
 
-    void refused(String code, String text, String remedy, Instant now) throws IOException {
+    void refused(String code, String text, Remedy remedy, Instant now) throws IOException {
         settle(status("refused", code, text, remedy, now, Optional.empty()));
     }
 
@@ -132,7 +134,7 @@ final class EventRecorder {
             String kind,
             String code,
             String text,
-            String remedy,
+            Remedy remedy,
             Instant now,
             Optional<Instant> until) {
         return ReconcileStatus.of(kind, code, text, remedy, now, until);

@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.Subcommand;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
@@ -219,7 +220,7 @@ public final class ManagedTarget implements DataTarget {
             throws IOException, InterruptedException {
         var view = observe();
         var hosts = new InPlaceHosts(spec, view);
-        hosts.requireFenceable(options.command(), options.skipUnreachable());
+        hosts.requireFenceable(options.skipUnreachable());
         var used =
                 new ArrayList<>(
                         List.of(
@@ -278,8 +279,9 @@ public final class ManagedTarget implements DataTarget {
                 "%s on host %s".formatted(host.dataDir(), name),
                 context.hosts().inspect(host).freeBytes(),
                 bytes,
-                "quorate member quarantine list -c %s  # shows data that can be purged"
-                        .formatted(spec.name()));
+                Subcommand.MEMBER_QUARANTINE_LIST
+                        .on(spec.name())
+                        .comment("shows data that can be purged"));
     }
 
     private void stage(Intent.Restore request, DataSource source, HeldLock lock)

@@ -3,6 +3,8 @@ package dev.quorate.manager.control;
 import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.OperationListener;
@@ -328,14 +330,16 @@ final class OperationRunner {
             throw refused;
         }
         var last = steps.getLast();
-        var look = "quorate cluster status -c " + spec.name();
+        var look = Subcommand.CLUSTER_STATUS.on(spec.name());
         throw ErrorCode.STEP_FAILED.error(
                 "cannot %s: %s".formatted(last.step(), last.result()),
                 "Earlier steps were completed. No further step was started.",
                 turn.unattended()
-                        ? look + "  # the daemon retries automatically"
-                        : "%s\nrun the same command again to resume operation %s"
-                                .formatted(look, journal.id()));
+                        ? look.comment("the daemon retries automatically")
+                        : look.then(
+                                Remedy.check(
+                                        "run the same command again to resume operation "
+                                                + journal.id())));
     }
 
     private void stopAtDeadline(
@@ -357,11 +361,13 @@ final class OperationRunner {
                 "timed out while " + at,
                 (steps.isEmpty() ? "This run has taken no step." : "Earlier steps were completed.")
                         + " The operation stopped at a safe point.",
-                "run the same command again"
-                        + (resumable
-                                ? "\nquorate ops resume %s  # has the same effect"
-                                        .formatted(journal.id())
-                                : ""));
+                Remedy.check("run the same command again")
+                        .then(
+                                (resumable
+                                        ? Subcommand.OPS_RESUME
+                                                .with(journal.id())
+                                                .comment("has the same effect")
+                                        : Remedy.NONE)));
     }
 
     private static OperatorException after(List<StepReport> steps, OperatorException error) {

@@ -2,6 +2,8 @@ package dev.quorate.manager.etcd;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 
@@ -35,18 +37,24 @@ public final class AccessDenied {
     }
 
     /// Returns the steps that give Quorate the `root` role.
-    public static String remedy(ClusterSpec spec) {
+    public static Remedy remedy(ClusterSpec spec) {
         if (spec.can(Capability.ISSUE_CERTIFICATES)) {
             return remedy(spec.name());
         }
-        return "set external.auth to a user with the root role in a copy of the spec\nquorate cluster apply -c %s -f COPY"
-                .formatted(spec.name());
+        return Remedy.check("set external.auth to a user with the root role in a copy of the spec")
+                .then(Subcommand.CLUSTER_APPLY.on(spec.name()).with("-f", "COPY"));
     }
 
     /// A new certificate is for the user `root`, which etcd requires before it enables
     /// authentication.
-    public static String remedy(String cluster) {
-        return "quorate certs renew -c %s --all  # gives Quorate a certificate for the user root\nthen restart the daemon, whose connections keep the old certificate"
-                .formatted(cluster);
+    public static Remedy remedy(String cluster) {
+        return Subcommand.CERTS_RENEW
+                .on(cluster)
+                .with("--all")
+                .comment("gives Quorate a certificate for the user root")
+                .then(
+                        Remedy.check(
+                                "then restart the daemon, whose connections keep the old"
+                                        + " certificate"));
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.manager.host;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.host.Host.LaunchSpec;
 
 import java.util.Arrays;
@@ -87,34 +89,59 @@ public enum GuardRefusal {
         };
     }
 
-    private String remedy(LaunchSpec launch, GuardScript.Paths paths, String shell) {
+    private Remedy remedy(LaunchSpec launch, GuardScript.Paths paths, String shell) {
         var parent = paths.dataDir().replaceFirst("(?<=.)/[^/]*$", "");
         var cluster = launch.identity().cluster();
         var member = launch.identity().member();
         return switch (this) {
             case ALREADY_RUNNING ->
-                    shell
-                            + "fuser -v '%s'  # find the process and stop it\nquorate member start %s -c %s"
-                                    .formatted(paths.lock(), member, cluster);
+                    Remedy.shell("%sfuser -v '%s'".formatted(shell, paths.lock()))
+                            .comment("find the process and stop it")
+                            .then(Subcommand.MEMBER_START.on(cluster).with(member));
             case DIGEST_MISMATCH, BINARY_UNUSABLE ->
-                    "quorate etcd list\n"
-                            + "quorate etcd install VERSION  # reinstall the affected version";
+                    Subcommand.ETCD_LIST
+                            .run()
+                            .then(
+                                    Subcommand.ETCD_INSTALL
+                                            .with("VERSION")
+                                            .comment("reinstall the affected version"));
             case RECORD_MISSING, RECORD_MISMATCH, RECORD_UNREADABLE ->
-                    "check that the correct volume is mounted\nquorate member list -c %2$s  # compare with %1$s\nquorate member replace %3$s -c %2$s  # if the record cannot be recovered"
-                            .formatted(paths.record(), cluster, member);
+                    Remedy.check("check that the correct volume is mounted")
+                            .then(
+                                    Subcommand.MEMBER_LIST
+                                            .on(cluster)
+                                            .comment("compare with " + paths.record()))
+                            .then(
+                                    Subcommand.MEMBER_REPLACE
+                                            .on(cluster)
+                                            .with(member)
+                                            .comment("if the record cannot be recovered"));
             case DATA_LOST ->
-                    "if the volume is not mounted, mount it\nquorate member replace %s -c %s  # if the data is lost"
-                            .formatted(member, cluster);
+                    Remedy.check("if the volume is not mounted, mount it")
+                            .then(
+                                    Subcommand.MEMBER_REPLACE
+                                            .on(cluster)
+                                            .with(member)
+                                            .comment("if the data is lost"));
             case DATA_PRESENT ->
-                    "quorate member list -c %s  # find the owner of the data\nquorate member quarantine list -c %s"
-                            .formatted(cluster, cluster);
+                    Subcommand.MEMBER_LIST
+                            .on(cluster)
+                            .comment("find the owner of the data")
+                            .then(Subcommand.MEMBER_QUARANTINE_LIST.on(cluster));
             case DATA_NOT_PLACED ->
-                    "quorate ops list  # find the interrupted restore and run it again";
+                    Subcommand.OPS_LIST
+                            .run()
+                            .comment("find the interrupted restore and run it again");
             case HOST_NOT_WRITABLE ->
-                    "%1$sdf -h '%2$s'  # check free space\n%1$sls -ld '%2$s'  # check permissions\nquorate doctor"
-                            .formatted(shell, parent);
+                    Remedy.shell("%sdf -h '%s'".formatted(shell, parent))
+                            .comment("check free space")
+                            .then(
+                                    Remedy.shell("%sls -ld '%s'".formatted(shell, parent))
+                                            .comment("check permissions"))
+                            .then(Subcommand.DOCTOR.run());
             case TOOL_MISSING ->
-                    "install util-linux (setsid, flock) and coreutils (sha256sum, sync)";
+                    Remedy.check(
+                            "install util-linux (setsid, flock) and coreutils (sha256sum, sync)");
         };
     }
 

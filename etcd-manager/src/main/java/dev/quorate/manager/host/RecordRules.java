@@ -2,6 +2,8 @@ package dev.quorate.manager.host;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.host.IdentityRecord.State;
 
 /// Decides whether an identity record may be written.
@@ -43,27 +45,31 @@ public record RecordRules(String file, IdentityRecord identity) {
                     throw refused(
                             ErrorCode.RECORD_MISMATCH,
                             "the existing record is corrupt: " + problem,
-                            "repair the file by hand, or replace the member:\n"
-                                    + "quorate member replace %s -c %s"
-                                            .formatted(identity.member(), identity.cluster()));
+                            Remedy.check("repair the file by hand, or replace the member:")
+                                    .then(
+                                            Subcommand.MEMBER_REPLACE
+                                                    .on(identity.cluster())
+                                                    .with(identity.member())));
             case MemberRecord.Newer(var format) ->
                     throw refused(
                             ErrorCode.STATE_TOO_NEW,
                             "the existing record was written by a newer version of Quorate, in"
                                     + " format "
                                     + format,
-                            "upgrade Quorate\nquorate version  # shows the installed version");
+                            Remedy.check("upgrade Quorate")
+                                    .then(
+                                            Subcommand.VERSION
+                                                    .run()
+                                                    .comment("shows the installed version")));
         }
     }
 
     private OperatorException occupied(String problem) {
         return refused(
-                ErrorCode.HOST_OCCUPIED,
-                problem,
-                "quorate cluster status -c " + identity.cluster());
+                ErrorCode.HOST_OCCUPIED, problem, Subcommand.CLUSTER_STATUS.on(identity.cluster()));
     }
 
-    private OperatorException refused(ErrorCode code, String problem, String remedy) {
+    private OperatorException refused(ErrorCode code, String problem, Remedy remedy) {
         return code.error(
                 "cannot write the identity record %s for %s: %s"
                         .formatted(file, identity.member(), problem),

@@ -2,6 +2,7 @@ package dev.quorate.manager.json;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
@@ -49,7 +50,7 @@ public interface JsonRecord<T> {
     /// Reads a record that the operator must repair if it is corrupt.
     ///
     /// @throws OperatorException [ErrorCode#RECORD_DAMAGED] with that remedy
-    default Optional<T> read(String remedy) throws IOException {
+    default Optional<T> read(Remedy remedy) throws IOException {
         try {
             return read();
         } catch (CorruptException corrupt) {

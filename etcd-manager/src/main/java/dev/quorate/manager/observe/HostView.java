@@ -1,5 +1,6 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -103,7 +104,7 @@ public record HostView(
     /// @param text the cause and the evidence, on one line
     /// @param sshRemedy present if the host answered, but the SSH login failed
     public record ExitCause(
-            boolean corrupt, boolean beforeData, String text, Optional<String> sshRemedy) {
+            boolean corrupt, boolean beforeData, String text, Optional<Remedy> sshRemedy) {
         public ExitCause(boolean corrupt, boolean beforeData, String text) {
             this(corrupt, beforeData, text, Optional.empty());
         }
@@ -114,7 +115,7 @@ public record HostView(
     }
 
     /// Returns the steps that fix the SSH login, if the host answered but the login failed.
-    public Optional<String> sshRemedy() {
+    public Optional<Remedy> sshRemedy() {
         return exitCause.flatMap(ExitCause::sshRemedy);
     }
 

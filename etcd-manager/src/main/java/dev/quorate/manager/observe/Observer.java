@@ -1,5 +1,6 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
@@ -297,7 +298,7 @@ public final class Observer {
             var remedy =
                     unreadable instanceof SshException ssh
                             ? ssh.refusalRemedy()
-                            : Optional.<String>empty();
+                            : Optional.<Remedy>empty();
             return new Inspection(
                     HostViews.uninspected(
                                     host,

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -35,8 +36,9 @@ record AlarmDiagnosis(PlanContext context) {
                     new Refuse(
                             ErrorCode.ALARM,
                             "etcd has active alarms: " + String.join(", ", alarms.keySet()),
-                            "quorate cluster status -c %s -o wide"
-                                    .formatted(context.spec().name())));
+                            Subcommand.CLUSTER_STATUS
+                                    .on(context.spec().name())
+                                    .with("-o", "wide")));
         }
         return concerns;
     }
@@ -54,10 +56,11 @@ record AlarmDiagnosis(PlanContext context) {
                 ErrorCode.valueOf(alarm),
                 "etcd rejects writes: the %s alarm of a removed member is still active"
                         .formatted(alarm),
-                (alarm.equals(NOSPACE)
-                                ? "quorate cluster defrag -c %s --no-compact"
-                                : "quorate etcdctl -c %s -- alarm disarm")
-                        .formatted(context.spec().name()));
+                alarm.equals(NOSPACE)
+                        ? Subcommand.CLUSTER_DEFRAG.on(context.spec().name()).with("--no-compact")
+                        : Subcommand.ETCDCTL
+                                .on(context.spec().name())
+                                .with("--", "alarm", "disarm"));
     }
 
     /// Explains a CORRUPT alarm, which makes etcd reject all writes
@@ -88,8 +91,10 @@ record AlarmDiagnosis(PlanContext context) {
                         ErrorCode.CORRUPT,
                         "%s %s; the other %d members agree"
                                 .formatted(CORRUPT_PREFIX, finding, others),
-                        "quorate member replace %s -c %s\nquorate etcdctl -c %s -- alarm disarm"
-                                .formatted(members.getFirst(), name, name))
+                        Subcommand.MEMBER_REPLACE
+                                .on(name)
+                                .with(members.getFirst())
+                                .then(Subcommand.ETCDCTL.on(name).with("--", "alarm", "disarm")))
                 : ambiguous(finding);
     }
 
@@ -99,8 +104,19 @@ record AlarmDiagnosis(PlanContext context) {
                 ErrorCode.CORRUPT,
                 "%s %s; the correct copy is unknown, so no member is replaced"
                         .formatted(CORRUPT_PREFIX, finding),
-                "quorate etcdctl -c %1$s -- endpoint hashkv --cluster  # compare the members first\nquorate etcdctl -c %1$s -- alarm disarm  # if a majority agrees, after replacing the others\n%2$s  # if no majority agrees"
-                        .formatted(name, RestoreSuggestion.latest(context.spec())));
+                Subcommand.ETCDCTL
+                        .on(name)
+                        .with("--", "endpoint", "hashkv", "--cluster")
+                        .comment("compare the members first")
+                        .then(
+                                Subcommand.ETCDCTL
+                                        .on(name)
+                                        .with("--", "alarm", "disarm")
+                                        .comment(
+                                                "if a majority agrees, after replacing the others"))
+                        .then(
+                                RestoreSuggestion.latest(context.spec())
+                                        .comment("if no majority agrees")));
     }
 
     /// Explains a NOSPACE alarm. Replacing a member would not help, because the new database would
@@ -113,6 +129,6 @@ record AlarmDiagnosis(PlanContext context) {
                         .formatted(
                                 String.join(", ", members),
                                 Text.size(context.managed().etcd().quotaBytes())),
-                "quorate cluster defrag -c %s".formatted(name));
+                Subcommand.CLUSTER_DEFRAG.on(name));
     }
 }

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
@@ -130,8 +132,16 @@ final class BootstrapPlanner {
                             ErrorCode.DATA_LOST,
                             "cannot start %s on %s: the member has already served clients and its data is missing, so its ID must not be reused"
                                     .formatted(placement.member(), hostName),
-                            "quorate member replace %1$s -c %2$s  # then run the same command again\nquorate cluster destroy %2$s  # to start over if there is no quorum"
-                                    .formatted(placement.member(), context.spec().name())));
+                            Subcommand.MEMBER_REPLACE
+                                    .on(context.spec().name())
+                                    .with(placement.member())
+                                    .comment("then run the same command again")
+                                    .then(
+                                            Subcommand.CLUSTER_DESTROY
+                                                    .on(context.spec().name())
+                                                    .comment(
+                                                            "to start over if there is no"
+                                                                    + " quorum"))));
         }
         if (permitUsedUp(host) && !exitedBeforeData(host)) {
             return Optional.of(
@@ -139,8 +149,11 @@ final class BootstrapPlanner {
                             ErrorCode.DATA_LOST,
                             "cannot start %s on %s: the member was started before and has no data, which may have been lost after it voted"
                                     .formatted(placement.member(), hostName),
-                            "quorate cluster destroy %s  # quarantines this attempt so that you can start over"
-                                    .formatted(context.spec().name())));
+                            Subcommand.CLUSTER_DESTROY
+                                    .on(context.spec().name())
+                                    .comment(
+                                            "quarantines this attempt so that you can start"
+                                                    + " over")));
         }
         return Optional.empty();
     }
@@ -183,11 +196,12 @@ final class BootstrapPlanner {
                 ErrorCode.HOST_OCCUPIED,
                 "cannot use %s on host %s: it contains %s"
                         .formatted(host.spec().dataDir(), host.name(), owner),
-                "choose another data directory or host in a spec file\n"
-                        + (restored
-                                ? "run the same restore again with -f FILE"
-                                : "quorate cluster create %s -f FILE"
-                                        .formatted(context.spec().name())));
+                Remedy.check("choose another data directory or host in a spec file")
+                        .then(
+                                restored
+                                        ? Remedy.check("run the same restore again with -f FILE")
+                                        : Subcommand.CLUSTER_CREATE.with(
+                                                context.spec().name(), "-f", "FILE")));
     }
 
     private Optional<Decision> prepareHost(Placement placement) {
@@ -297,12 +311,12 @@ final class BootstrapPlanner {
                 ErrorCode.TIMED_OUT,
                 "members are not healthy after %s: %s"
                         .formatted(Text.duration(PlanContext.TIMEOUT), String.join(", ", silent)),
-                "quorate member logs %s -c %s"
-                        .formatted(
+                Subcommand.MEMBER_LOGS
+                        .on(context.spec().name())
+                        .with(
                                 silent.isEmpty()
                                         ? placements.getFirst().member()
-                                        : silent.getFirst(),
-                                context.spec().name()));
+                                        : silent.getFirst()));
     }
 
     private Optional<Decision> recordId(Placement placement) {

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.MemberView;
@@ -30,7 +32,7 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
 
     Decision decide() {
         var view = context.view();
-        var status = "quorate cluster status -c " + context.spec().name();
+        var status = Subcommand.CLUSTER_STATUS.on(context.spec().name());
         var begun = !context.operation().done().isEmpty();
         if (!begun && view.voters().stream().noneMatch(MemberView::healthy)) {
             return new Refuse(
@@ -50,9 +52,9 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
                     ErrorCode.VOTERS_DOWN,
                     "cannot defragment while voters are not healthy: "
                             + String.join(", ", context.unhealthyVoters()),
-                    status
-                            + "  # a member is also unresponsive until an interrupted"
-                            + " defragmentation has finished");
+                    status.comment(
+                            "a member is also unresponsive until an interrupted defragmentation has"
+                                    + " finished"));
         }
         var obstacle = unsafeVersion().or(new RollingChange(context, "defragment")::awaitVoters);
         if (obstacle.isPresent()) {
@@ -93,8 +95,9 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
                                 ErrorCode.UNSUPPORTED_VERSION,
                                 "cannot defragment etcd %s: a crash during defragmentation corrupts data (fixed in 3.5.6)"
                                         .formatted(version),
-                                "upgrade etcd to %s, then run the same command again"
-                                        .formatted(version.newestKnownPatch())));
+                                Remedy.check(
+                                        "upgrade etcd to %s, then run the same command again"
+                                                .formatted(version.newestKnownPatch()))));
     }
 
     private boolean done(PlanStep step) {
@@ -146,8 +149,8 @@ record DefragPlanner(PlanContext context, Intent.Defragment intent) {
                         ErrorCode.NOSPACE,
                         "the database is still full after defragmentation (%s), so the NOSPACE alarm stays active"
                                 .formatted(Text.size(largest())),
-                        "delete the keys that you do not need, or %s\nquorate cluster defrag -c %s"
-                                .formatted(raise, spec.name()));
+                        Remedy.check("delete the keys that you do not need, or " + raise)
+                                .then(Subcommand.CLUSTER_DEFRAG.on(spec.name())));
         var step = new PlanStep.DisarmAlarm();
         if (done(step)) {
             // A follower may not have applied the change yet.

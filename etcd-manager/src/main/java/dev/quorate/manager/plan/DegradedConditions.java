@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
@@ -66,8 +68,7 @@ record DegradedConditions(PlanContext context) {
                                 ErrorCode.CRASH_LOOP,
                                 "%s is crash-looping: systemd has restarted it several times in the last 10m"
                                         .formatted(member),
-                                "quorate member logs %s -c %s"
-                                        .formatted(member, context.spec().name())))
+                                Subcommand.MEMBER_LOGS.on(context.spec().name()).with(member)))
                 : Optional.empty();
     }
 
@@ -76,8 +77,7 @@ record DegradedConditions(PlanContext context) {
                 ErrorCode.RECORD_MISMATCH,
                 "cannot start %s on host %s: a copy of the member runs on another host, and both could vote"
                         .formatted(seen.member().label(), host.name()),
-                "quorate member replace %s -c %s"
-                        .formatted(seen.member().label(), context.spec().name()));
+                Subcommand.MEMBER_REPLACE.on(context.spec().name()).with(seen.member().label()));
     }
 
     /// Returns whether inspection failed with an error. An occasional slow disk is not reported
@@ -99,8 +99,7 @@ record DegradedConditions(PlanContext context) {
                 ErrorCode.RECORD_MISMATCH,
                 "%s is healthy but has no identity record, so Quorate cannot restart it if it exits"
                         .formatted(seen.member().label()),
-                "quorate member replace %s -c %s"
-                        .formatted(seen.member().label(), context.spec().name()));
+                Subcommand.MEMBER_REPLACE.on(context.spec().name()).with(seen.member().label()));
     }
 
     private Refuse inspectionFailed(MemberView seen, HostView host) {
@@ -123,8 +122,13 @@ record DegradedConditions(PlanContext context) {
                     ErrorCode.DUPLICATE_MEMBER,
                     "a duplicate of another member is running in place of %s and could vote twice: %s"
                             .formatted(member, copy.get().text()),
-                    "quorate member stop %1$s -c %2$s\nquorate member replace %1$s -c %2$s"
-                            .formatted(member, context.spec().name()));
+                    Subcommand.MEMBER_STOP
+                            .on(context.spec().name())
+                            .with(member)
+                            .then(
+                                    Subcommand.MEMBER_REPLACE
+                                            .on(context.spec().name())
+                                            .with(member)));
         }
         var lasting =
                 context.history()
@@ -150,17 +154,17 @@ record DegradedConditions(PlanContext context) {
                                         .orElse("")),
                 seen.host()
                         .filter(HostView::unreadable)
-                        .map(host -> context.inspectionRemedy(host) + lostDiskRemedy(member))
-                        .orElse(
-                                "quorate member logs %s -c %s"
-                                        .formatted(member, context.spec().name())));
+                        .map(host -> context.inspectionRemedy(host).then(lostDiskRemedy(member)))
+                        .orElse(Subcommand.MEMBER_LOGS.on(context.spec().name()).with(member)));
     }
 
     /// Returns the remedy for a failed disk, which Quorate cannot distinguish from a slow or
     /// inaccessible one. The member's log is on the same disk, so reading it is not suggested.
-    private String lostDiskRemedy(String member) {
-        return "\nquorate member replace %s -c %s  # if the disk is lost"
-                .formatted(member, context.spec().name());
+    private Remedy lostDiskRemedy(String member) {
+        return Subcommand.MEMBER_REPLACE
+                .on(context.spec().name())
+                .with(member)
+                .comment("if the disk is lost");
     }
 
     private Refuse unexplained(MemberView seen) {
@@ -186,7 +190,7 @@ record DegradedConditions(PlanContext context) {
                                         .orElse("no host in the spec has its peer URL")),
                 previousHost(seen)
                         .map(context::peerUrlRemedy)
-                        .orElse("quorate cluster status -c " + name));
+                        .orElse(Subcommand.CLUSTER_STATUS.on(name)));
     }
 
     private Optional<HostView> previousHost(MemberView seen) {
@@ -231,9 +235,13 @@ record DegradedConditions(PlanContext context) {
                 mountOrReplace(member));
     }
 
-    private String mountOrReplace(String member) {
-        return "mount the volume; the daemon then starts the member\nquorate member replace %s -c %s  # if the volume is lost"
-                .formatted(member, context.spec().name());
+    private Remedy mountOrReplace(String member) {
+        return Remedy.check("mount the volume; the daemon then starts the member")
+                .then(
+                        Subcommand.MEMBER_REPLACE
+                                .on(context.spec().name())
+                                .with(member)
+                                .comment("if the volume is lost"));
     }
 
     private Refuse unstarted(MemberView seen) {
@@ -246,11 +254,15 @@ record DegradedConditions(PlanContext context) {
                                 .formatted(member, hostName(seen))
                         : "%s is a voter but has never been started".formatted(member),
                 unreadable
-                        ? "chown -R USER %s  # USER runs etcd"
-                                        .formatted(seen.host().orElseThrow().spec().dataDir())
-                                + lostDiskRemedy(member)
-                        : "quorate member remove %s -c %s  # unless you start it yourself"
-                                .formatted(member, context.spec().name()));
+                        ? Remedy.shell(
+                                        "chown -R USER "
+                                                + seen.host().orElseThrow().spec().dataDir())
+                                .comment("USER runs etcd")
+                                .then(lostDiskRemedy(member))
+                        : Subcommand.MEMBER_REMOVE
+                                .on(context.spec().name())
+                                .with(member)
+                                .comment("unless you start it yourself"));
     }
 
     private static String hostName(MemberView seen) {
@@ -266,7 +278,7 @@ record DegradedConditions(PlanContext context) {
                         new Refuse(
                                 ErrorCode.TOO_MANY_VOTERS,
                                 "too many voters: " + context.voterCounts(),
-                                "quorate cluster apply -c " + context.spec().name()));
+                                Subcommand.CLUSTER_APPLY.on(context.spec().name())));
     }
 
     /// Reports a member that runs with a different version or flags than the spec. Quorate neither
@@ -286,9 +298,12 @@ record DegradedConditions(PlanContext context) {
         }
         String member = PlanContext.memberOf(host);
         String cluster = context.spec().name();
-        String remedy =
-                "quorate member restart %s -c %s  # or change the spec to match"
-                        .formatted(member, cluster);
+        Remedy remedy =
+                Subcommand.MEMBER_RESTART
+                        .on(cluster)
+                        .with(member)
+                        .comment("change the spec to match")
+                        .asAlternative();
         if (other.isPresent()) {
             // A spec with an older version may come from an outdated state, so never advise a
             // downgrade.

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -169,8 +170,15 @@ record LearnerPlanner(PlanContext context) {
                         .formatted(
                                 learner.member().label(),
                                 String.join(", ", learner.member().peerUrls())),
-                "quorate member remove %1$s -c %2$s  # to remove it\nquorate member promote %1$s -c %2$s  # to keep it as a voter"
-                        .formatted(learner.member().id(), context.spec().name()));
+                Subcommand.MEMBER_REMOVE
+                        .on(context.spec().name())
+                        .with(learner.member().id())
+                        .comment("to remove it")
+                        .then(
+                                Subcommand.MEMBER_PROMOTE
+                                        .on(context.spec().name())
+                                        .with(learner.member().id())
+                                        .comment("to keep it as a voter")));
     }
 
     private Decision start(MemberView learner, Optional<Join> join) {
@@ -293,8 +301,13 @@ record LearnerPlanner(PlanContext context) {
             return new Refuse(
                     ErrorCode.LEARNER_NOT_READY,
                     "cannot promote learner %s: %s".formatted(learner.member().label(), reason),
-                    "quorate cluster status -c %2$s\nquorate member remove %1$s -c %2$s  # to remove the learner"
-                            .formatted(id, name));
+                    Subcommand.CLUSTER_STATUS
+                            .on(name)
+                            .then(
+                                    Subcommand.MEMBER_REMOVE
+                                            .on(name)
+                                            .with(id)
+                                            .comment("to remove the learner")));
         }
         return context.guard()
                 .check(

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.MemberView.State;
@@ -133,14 +135,22 @@ record MembershipPlanner(PlanContext context) {
                 ErrorCode.NO_FREE_HOST,
                 "cannot replace %s: no host is available for the new member"
                         .formatted(target.member().label()),
-                (context.allLocal()
-                                ? "quorate member remove %1$s -c %2$s\n"
-                                      + "quorate member add -c %2$s  # uses a new directory on this"
-                                      + " machine"
-                                : "quorate host check -c %2$s  # shows whether a spare is usable\n"
-                                        + "quorate cluster apply -f FILE -c %2$s  # after adding a"
-                                        + " host to FILE")
-                        .formatted(target.member().label(), context.spec().name()));
+                context.allLocal()
+                        ? Subcommand.MEMBER_REMOVE
+                                .on(context.spec().name())
+                                .with(target.member().label())
+                                .then(
+                                        Subcommand.MEMBER_ADD
+                                                .on(context.spec().name())
+                                                .comment("uses a new directory on this machine"))
+                        : Subcommand.HOST_CHECK
+                                .on(context.spec().name())
+                                .comment("shows whether a spare is usable")
+                                .then(
+                                        Subcommand.CLUSTER_APPLY
+                                                .on(context.spec().name())
+                                                .with("-f", "FILE")
+                                                .comment("after adding a host to FILE")));
     }
 
     private boolean canAddFirst(MemberView target) {
@@ -219,17 +229,20 @@ record MembershipPlanner(PlanContext context) {
                         .orElseGet(this::noVacantHost));
     }
 
-    private String remedyForVotersDown() {
+    private Remedy remedyForVotersDown() {
         var name = context.spec().name();
         return context.view().voters().stream()
                 .filter(seen -> seen.state() == State.UNSTARTED && seen.member().name().isEmpty())
                 .findFirst()
                 .map(seen ->
-                        "quorate member replace %s -c %s  # it has never been started"
-                                .formatted(seen.member().label(), name))
+                        Subcommand.MEMBER_REPLACE
+                                .on(name)
+                                .with(seen.member().label())
+                                .comment("it has never been started"))
                 .orElse(
-                        "quorate cluster status -c %s  # then start or replace the unhealthy voters"
-                                .formatted(name));
+                        Subcommand.CLUSTER_STATUS
+                                .on(name)
+                                .comment("then start or replace the unhealthy voters"));
     }
 
     /// Checks the running versions too, because they differ from the spec during an upgrade.
@@ -254,7 +267,7 @@ record MembershipPlanner(PlanContext context) {
                     ErrorCode.JOIN_FAILED,
                     "%d new members in a row failed to join on host %s"
                             .formatted(JOINS_MAX, host.name()),
-                    "quorate member logs %s -c %s".formatted(host.name(), context.spec().name()));
+                    Subcommand.MEMBER_LOGS.on(context.spec().name()).with(host.name()));
         }
         return context.guard()
                 .check(
@@ -274,12 +287,14 @@ record MembershipPlanner(PlanContext context) {
                         ? "cannot add a member: every host in the spec already has one"
                         : "cannot add a member: the spare hosts are not empty or not reachable (%s)"
                                 .formatted(String.join(", ", occupied)),
-                (occupied.isEmpty() || !context.allLocal()
-                                ? "quorate cluster apply -f FILE -c %s  # after adding a host to"
-                                        + " FILE"
-                                : "quorate member add -c %s  # uses a new directory on this"
-                                        + " machine")
-                        .formatted(context.spec().name()));
+                occupied.isEmpty() || !context.allLocal()
+                        ? Subcommand.CLUSTER_APPLY
+                                .on(context.spec().name())
+                                .with("-f", "FILE")
+                                .comment("after adding a host to FILE")
+                        : Subcommand.MEMBER_ADD
+                                .on(context.spec().name())
+                                .comment("uses a new directory on this machine"));
     }
 
     /// Removes a voter, transferring leadership first if necessary.
@@ -323,7 +338,7 @@ record MembershipPlanner(PlanContext context) {
                                         member,
                                         known,
                                         remainingProgress(context.view().appliedIndexMax())),
-                        "keep the member's disk until you have compared the data\nquorate cluster status -c %s"
-                                .formatted(context.spec().name())));
+                        Remedy.check("keep the member's disk until you have compared the data")
+                                .then(Subcommand.CLUSTER_STATUS.on(context.spec().name()))));
     }
 }

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
@@ -44,7 +46,8 @@ record PlanContext(
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /// The sentence that precedes a command with `--override quorum-margin`.
-    static final String OUTAGE = "check that clients can tolerate an outage, then run:\n";
+    static final Remedy OUTAGE =
+            Remedy.check("check that clients can tolerate an outage, then run:");
 
     /// The slowest expected transfer rate to a learner, in bytes per second.
     private static final long TRANSFER_FLOOR = 5_000_000;
@@ -189,7 +192,7 @@ record PlanContext(
                                         host.name(),
                                         starts,
                                         host.exitCause().map(why -> ": " + why.text()).orElse("")),
-                        "quorate member logs %s -c %s".formatted(member, spec.name())));
+                        Subcommand.MEMBER_LOGS.on(spec.name()).with(member)));
     }
 
     /// Refuses to act on a host that cannot be inspected.
@@ -199,25 +202,30 @@ record PlanContext(
         return new Refuse(
                 ErrorCode.HOST_UNREACHABLE,
                 consequence.formatted(host.name()) + ": " + host.inspectionError(),
-                inspectionRemedy(host) + "\nrun the same command again");
+                inspectionRemedy(host).then(Remedy.check("run the same command again")));
     }
 
     /// Returns the remedy for a member whose peer URL was changed although it has not moved.
-    String peerUrlRemedy(HostView host) {
-        return "quorate etcdctl -c %2$s -- member update %3$s --peer-urls=%4$s  # if the member belongs on host %1$s"
-                .formatted(
-                        host.name(),
-                        spec.name(),
+    Remedy peerUrlRemedy(HostView host) {
+        return Subcommand.ETCDCTL
+                .on(spec.name())
+                .with(
+                        "--",
+                        "member",
+                        "update",
                         host.identity().flatMap(DataOwner::id).map(MemberId::toString).orElse("ID"),
-                        host.spec().peerUrl());
+                        "--peer-urls=" + host.spec().peerUrl())
+                .comment("if the member belongs on host " + host.name());
     }
 
     /// Returns the remedy for a host that cannot be inspected.
-    String inspectionRemedy(HostView host) {
+    Remedy inspectionRemedy(HostView host) {
         return !host.spec().local()
-                ? "quorate host check -c " + spec.name()
-                : "make sure that this user can read and write %s and the files next to it\nquorate cluster status -c %s"
-                        .formatted(host.spec().dataDir(), spec.name());
+                ? Subcommand.HOST_CHECK.on(spec.name())
+                : Remedy.check(
+                                "make sure that this user can read and write %s and the files next to it"
+                                        .formatted(host.spec().dataDir()))
+                        .then(Subcommand.CLUSTER_STATUS.on(spec.name()));
     }
 
     static String memberOf(HostView host) {

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.ClusterHistory;
@@ -52,8 +53,9 @@ public final class Planner {
                             ErrorCode.CONFLICT,
                             "the hosts have data from an in-place restore that this state does not"
                                     + " know",
-                            "quorate cluster status -c %s  # updates the state, if you may write to it"
-                                    .formatted(spec.name())));
+                            Subcommand.CLUSTER_STATUS
+                                    .on(spec.name())
+                                    .comment("updates the state, if you may write to it")));
         }
         var seen =
                 RollbackDetector.markRolledBack(

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -148,19 +150,19 @@ record ProcessPlanner(PlanContext context) {
         if (!(decision instanceof Refuse refuse)) {
             return decision;
         }
-        var meant =
-                PlanContext.OUTAGE
-                        + "quorate member %s %s -c %s --override quorum-margin --reason REASON"
-                                .formatted(
-                                        context.operation().intent() instanceof Intent.Restart
-                                                ? "restart"
-                                                : "stop",
-                                        String.join(" ", requestedMembers(step)),
-                                        context.spec().name());
+        Subcommand action =
+                context.operation().intent() instanceof Intent.Restart
+                        ? Subcommand.MEMBER_RESTART
+                        : Subcommand.MEMBER_STOP;
+        Remedy meant =
+                PlanContext.OUTAGE.then(
+                        action.on(context.spec().name())
+                                .withAll(requestedMembers(step))
+                                .with("--override", "quorum-margin", "--reason", "REASON"));
         return new Refuse(
                 refuse.code(),
                 refuse.problem(),
-                othersHealthy() ? meant : refuse.remedy() + "\n" + meant);
+                othersHealthy() ? meant : refuse.remedy().then(meant));
     }
 
     /// Lists all members named in the request, including those already stopped.
@@ -191,8 +193,10 @@ record ProcessPlanner(PlanContext context) {
                     ErrorCode.HOST_UNREACHABLE,
                     "cannot start %2$s: host %1$s cannot be inspected: %3$s"
                             .formatted(host.name(), member, host.inspectionError()),
-                    "run the same command again when the host is back; if the host is lost:\n"
-                            + replaceRemedy(member));
+                    Remedy.check(
+                                    "run the same command again when the host is back; if the host"
+                                            + " is lost:")
+                            .then(replaceRemedy(member)));
         }
         var notLost =
                 context.memberAt(host)
@@ -212,17 +216,21 @@ record ProcessPlanner(PlanContext context) {
                                     host.name(),
                                     host.data() == Data.PRESENT ? "corrupt" : "missing"),
                     (host.data() == Data.PRESENT || context.memberAt(host).isPresent()
-                                    ? ""
-                                    : "mount the volume if it is not mounted; otherwise:\n")
-                            + replaceRemedy(member));
+                                    ? Remedy.NONE
+                                    : Remedy.check(
+                                            "mount the volume if it is not mounted; otherwise:"))
+                            .then(replaceRemedy(member)));
         }
         if (context.livesElsewhere(host)) {
             return new Refuse(
                     ErrorCode.NOT_A_MEMBER,
                     "cannot start %s on host %s: the member has moved, and this copy of its data could vote twice"
                             .formatted(member, host.name()),
-                    "quorate etcdctl -c %s -- member list  # shows the member's current address\n%s"
-                            .formatted(name, context.peerUrlRemedy(host)));
+                    Subcommand.ETCDCTL
+                            .on(name)
+                            .with("--", "member", "list")
+                            .comment("shows the member's current address")
+                            .then(context.peerUrlRemedy(host)));
         }
         return new Refuse(
                 ErrorCode.NOT_A_MEMBER,
@@ -233,17 +241,17 @@ record ProcessPlanner(PlanContext context) {
                                 host.identity()
                                         .map(record -> ": found " + record.owner())
                                         .orElse("")),
-                "quorate cluster status -c %s".formatted(name));
+                Subcommand.CLUSTER_STATUS.on(name));
     }
 
     /// Returns the remedy for a lost member. A replacement requires quorum.
-    private String replaceRemedy(String member) {
-        var replace = "quorate member replace %s -c %s".formatted(member, context.spec().name());
+    private Remedy replaceRemedy(String member) {
+        var replace = Subcommand.MEMBER_REPLACE.on(context.spec().name()).with(member);
         return context.view().quorum().held()
                 ? replace
                 : new QuorumLossDiagnosis(context).diagnose() instanceof Refuse lost
                         ? lost.remedy()
-                        : replace + "  # once the other members are healthy";
+                        : replace.comment("once the other members are healthy");
     }
 
     private Refuse notServing(List<String> members) {
@@ -251,7 +259,7 @@ record ProcessPlanner(PlanContext context) {
                 ErrorCode.NOT_SERVING,
                 "members are not healthy after %s: %s"
                         .formatted(Text.duration(PlanContext.TIMEOUT), String.join(", ", members)),
-                "quorate cluster status -c %s".formatted(context.spec().name()));
+                Subcommand.CLUSTER_STATUS.on(context.spec().name()));
     }
 
     private List<HostView> chosen(List<String> hosts) {

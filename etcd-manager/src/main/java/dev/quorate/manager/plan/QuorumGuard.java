@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -70,9 +72,15 @@ record QuorumGuard(String cluster, ClusterView view) {
                     ErrorCode.QUORUM_MARGIN,
                     "cannot %s: %s".formatted(step.summary(), risk(before, after)),
                     before.held() && after.voters() == 0
-                            ? "quorate cluster scale 3 -c %1$s  # to add other voters first\nquorate cluster destroy %1$s  # to destroy the cluster instead"
-                                    .formatted(cluster)
-                            : statusCommand() + "  # then recover the unhealthy members");
+                            ? Subcommand.CLUSTER_SCALE
+                                    .on(cluster)
+                                    .with("3")
+                                    .comment("to add other voters first")
+                                    .then(
+                                            Subcommand.CLUSTER_DESTROY
+                                                    .on(cluster)
+                                                    .comment("to destroy the cluster instead"))
+                            : statusCommand().comment("then recover the unhealthy members"));
         }
         if (step.changesMembership() && !confirmed()) {
             return new Refuse(
@@ -93,8 +101,8 @@ record QuorumGuard(String cluster, ClusterView view) {
                 : "the cluster would lose quorum (%s)".formatted(after);
     }
 
-    private String statusCommand() {
-        return "quorate cluster status -c " + cluster;
+    private Remedy statusCommand() {
+        return Subcommand.CLUSTER_STATUS.on(cluster);
     }
 
     /// Allows a step without checks, for an explicit override or for destroying a cluster.

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -35,9 +37,10 @@ record QuorumLossDiagnosis(PlanContext context) {
         return alive >= need ? unconfirmed() : lost();
     }
 
-    private String recoverQuorum() {
+    private Remedy recoverQuorum() {
         var spec = context.managed();
-        return RestoreSuggestion.withIdentity("quorate dr recover-quorum -c " + spec.name(), spec);
+        return RestoreSuggestion.rendererFor(spec)
+                .render(Subcommand.DR_RECOVER_QUORUM.on(spec.name()));
     }
 
     /// Returns the host of each voter. Without a member list, uses the hosts that have an identity
@@ -73,23 +76,24 @@ record QuorumLossDiagnosis(PlanContext context) {
                 context.view().hosts().stream()
                         .filter(host -> host.answered().isEmpty())
                         .flatMap(host -> host.sshRemedy().stream())
-                        .distinct()
-                        .collect(Collectors.joining("\n"));
+                        .collect(Remedy.inOrder());
         return new Refuse(
                 ErrorCode.QUORUM_UNCONFIRMED,
                 "cannot confirm quorum: members on %s may be running but do not serve linearizable reads; no action is taken, because the cause may be a network partition or a frozen process"
                         .formatted(String.join(", ", silent)),
-                !logins.isEmpty()
-                        ? logins
-                        : (context.view().hosts().stream()
-                                                .allMatch(host ->
-                                                        host.reachable() || host.spec().local())
-                                        ? "quorate cluster status -c %1$s\n"
-                                                + "quorate member logs MEMBER -c %1$s"
-                                        : "quorate host check -c %1$s\n"
-                                                + recoverQuorum()
-                                                + "  # if the hosts are lost")
-                                .formatted(name));
+                logins.isEmpty() ? inspectSilentMembers(name) : logins);
+    }
+
+    private Remedy inspectSilentMembers(String cluster) {
+        if (context.view().hosts().stream()
+                .allMatch(host -> host.reachable() || host.spec().local())) {
+            return Subcommand.CLUSTER_STATUS
+                    .on(cluster)
+                    .then(Subcommand.MEMBER_LOGS.on(cluster).with("MEMBER"));
+        }
+        return Subcommand.HOST_CHECK
+                .on(cluster)
+                .then(recoverQuorum().comment("if the hosts are lost"));
     }
 
     private static String named(HostView host) {
@@ -127,10 +131,8 @@ record QuorumLossDiagnosis(PlanContext context) {
                                         : "; the data of %s is missing"
                                                 .formatted(String.join(", ", gone)),
                                 others),
-                "recover the hosts of the missing members with their data\n"
-                        + recoverQuorum()
-                        + "  # if they cannot be recovered\n"
-                        + RestoreSuggestion.latest(spec)
-                        + "  # or restore into a new cluster");
+                Remedy.check("recover the hosts of the missing members with their data")
+                        .then(recoverQuorum().comment("if they cannot be recovered"))
+                        .or(RestoreSuggestion.latest(spec).comment("restore into a new cluster")));
     }
 }

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
@@ -227,8 +229,11 @@ record ReconcilePlanner(PlanContext context) {
     /// never quarantined automatically.
     private Optional<Refuse> mayBeNeeded(HostView host, String member) {
         var remedy =
-                "compare the member's data with the cluster\nquorate cluster apply -c %s  # quarantines the data without deleting it"
-                        .formatted(context.spec().name());
+                Remedy.check("compare the member's data with the cluster")
+                        .then(
+                                Subcommand.CLUSTER_APPLY
+                                        .on(context.spec().name())
+                                        .comment("quarantines the data without deleting it"));
         if (mostVotersAreGone()) {
             return Optional.of(
                     new Refuse(
@@ -263,8 +268,7 @@ record ReconcilePlanner(PlanContext context) {
                             new Refuse(
                                     ErrorCode.NO_LEADER,
                                     "cannot transfer leadership: the cluster has no known leader",
-                                    "quorate cluster status -c %s"
-                                            .formatted(context.spec().name()))));
+                                    Subcommand.CLUSTER_STATUS.on(context.spec().name()))));
         }
         var leaderId = leader.get().member().id();
         var arrived = wanted.to().map(leaderId::equals).orElse(!leaderId.equals(wanted.from()));
@@ -281,7 +285,7 @@ record ReconcilePlanner(PlanContext context) {
                     new Refuse(
                             ErrorCode.NO_SUCCESSOR,
                             "cannot transfer leadership: no healthy voter can take over",
-                            "quorate cluster status -c %s".formatted(context.spec().name())));
+                            Subcommand.CLUSTER_STATUS.on(context.spec().name())));
         }
         return Optional.of(
                 context.guard()
@@ -322,8 +326,14 @@ record ReconcilePlanner(PlanContext context) {
                                 .formatted(
                                         Text.duration(PlanContext.TIMEOUT),
                                         String.join(", ", unsettled)),
-                        "quorate member logs %1$s -c %2$s\nquorate member replace %1$s -c %2$s  # if the member cannot recover"
-                                .formatted(firstUnhealthy(), name)));
+                        Subcommand.MEMBER_LOGS
+                                .on(name)
+                                .with(firstUnhealthy())
+                                .then(
+                                        Subcommand.MEMBER_REPLACE
+                                                .on(name)
+                                                .with(firstUnhealthy())
+                                                .comment("if the member cannot recover"))));
     }
 
     private boolean namesOneMember() {

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -97,7 +98,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
         return new Refuse(
                 ErrorCode.PAUSED,
                 "automatic repair was paused by %s: %s".formatted(pause.user(), pause.reason()),
-                "quorate cluster resume %s".formatted(context.spec().name()));
+                Subcommand.CLUSTER_RESUME.on(context.spec().name()));
     }
 
     /// Explains a missing quorum, which may be caused only by stopped or crash-looping members.
@@ -198,7 +199,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
                                 ErrorCode.NOT_APPLIED,
                                 "the spec has not been applied: it lists %s, but the last applied count is %d"
                                         .formatted(Text.count(specMembers, "member"), applied),
-                                "quorate cluster apply -c " + context.spec().name()));
+                                Subcommand.CLUSTER_APPLY.on(context.spec().name())));
     }
 
     private static boolean inProgress(Decision decision) {
@@ -238,8 +239,9 @@ record RemediationPlanner(PlanContext context, int specMembers) {
                                                     ? "the journal does not show why"
                                                     : "removed outside Quorate: "
                                                             + String.join(", ", elsewhere)),
-                            "quorate cluster apply -c %2$s  # to scale back to %1$d"
-                                    .formatted(wanted, name)));
+                            Subcommand.CLUSTER_APPLY
+                                    .on(name)
+                                    .comment("to scale back to " + wanted)));
         }
         return new ReplacementPolicy(context)
                 .tooManyJoins()

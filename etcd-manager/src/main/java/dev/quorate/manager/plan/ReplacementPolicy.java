@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
@@ -183,8 +184,9 @@ record ReplacementPolicy(PlanContext context) {
                                 ErrorCode.JOIN_FAILED,
                                 "no more members are added automatically: %d new members failed to join in the last hour"
                                         .formatted(joins),
-                                "quorate cluster history %s --steps"
-                                        .formatted(context.spec().name())));
+                                Subcommand.CLUSTER_HISTORY
+                                        .on(context.spec().name())
+                                        .with("--steps")));
     }
 
     private Refuse manualReplacement(MemberView lost, ErrorCode code, String why) {
@@ -192,7 +194,6 @@ record ReplacementPolicy(PlanContext context) {
                 code,
                 "%s, but the member is not replaced automatically: %s"
                         .formatted(describe(lost), why),
-                "quorate member replace %s -c %s"
-                        .formatted(lost.member().label(), context.spec().name()));
+                Subcommand.MEMBER_REPLACE.on(context.spec().name()).with(lost.member().label()));
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.Backoff;
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -133,14 +135,14 @@ record RestartPolicy(PlanContext context) {
     private Refuse stopped(HostView host) {
         var seen = context.memberAt(host);
         var member = seen.map(known -> known.member().label()).orElse(PlanContext.memberOf(host));
-        var start = "quorate member start %s -c %s".formatted(member, context.spec().name());
-        var replace = "quorate member replace %s -c %s".formatted(member, context.spec().name());
+        var start = Subcommand.MEMBER_START.on(context.spec().name()).with(member);
+        var replace = Subcommand.MEMBER_REPLACE.on(context.spec().name()).with(member);
         var what = member + " was stopped by an operator";
         if (!host.reachable()) {
             return new Refuse(
                     ErrorCode.STOPPED,
                     what + ", and its host is unreachable",
-                    "%s\n%s  # if the host is lost".formatted(start, replace));
+                    start.then(replace.comment("if the host is lost")));
         }
         return seen.filter(known -> !known.canRecover()).isPresent()
                 ? new Refuse(
@@ -231,10 +233,24 @@ record RestartPolicy(PlanContext context) {
                                                 + " out-of-memory kill or kill -9"
                                         : why),
                 space(host).isPresent()
-                        ? "free disk space; the daemon then restarts the member\nquorate member quarantine list -c %2$s  # quarantined data uses space\nquorate member start %1$s -c %2$s  # to start it immediately"
-                                .formatted(member, name)
-                        : "quorate member logs %1$s -c %2$s\nquorate member start %1$s -c %2$s  # after fixing the cause"
-                                .formatted(member, name));
+                        ? Remedy.check("free disk space; the daemon then restarts the member")
+                                .then(
+                                        Subcommand.MEMBER_QUARANTINE_LIST
+                                                .on(name)
+                                                .comment("quarantined data uses space"))
+                                .then(
+                                        Subcommand.MEMBER_START
+                                                .on(name)
+                                                .with(member)
+                                                .comment("to start it immediately"))
+                        : Subcommand.MEMBER_LOGS
+                                .on(name)
+                                .with(member)
+                                .then(
+                                        Subcommand.MEMBER_START
+                                                .on(name)
+                                                .with(member)
+                                                .comment("after fixing the cause")));
     }
 
     private static String cause(HostView host) {

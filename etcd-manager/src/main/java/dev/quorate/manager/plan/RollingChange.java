@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
@@ -40,7 +41,7 @@ record RollingChange(PlanContext context, String action) {
             return Optional.empty();
         }
         var names = String.join(", ", unhealthy);
-        var status = "quorate cluster status -c " + context.spec().name();
+        var status = Subcommand.CLUSTER_STATUS.on(context.spec().name());
         var down =
                 context.view().voters().stream()
                         .filter(seen -> !seen.healthy() && seen.state() != State.UNRESPONSIVE)
@@ -52,10 +53,11 @@ record RollingChange(PlanContext context, String action) {
                             ErrorCode.VOTERS_DOWN,
                             "cannot %s while voters are down: %s".formatted(action, names),
                             down.stream().map(MemberView::state).allMatch(State.CRASHED::equals)
-                                    ? "quorate member start %s -c %s"
-                                            .formatted(
-                                                    String.join(" ", labels), context.spec().name())
-                                    : status + "  # then start or replace the unhealthy voters"));
+                                    ? Subcommand.MEMBER_START
+                                            .on(context.spec().name())
+                                            .withAll(labels)
+                                    : status.comment(
+                                            "then start or replace the unhealthy voters")));
         }
         return Optional.of(
                 context.waitFor(

@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -121,11 +123,12 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                             failure
                                     + "; it cannot be rolled back, because etcd has raised the"
                                     + " cluster version",
-                            "%s\nquorate member replace %s -c %s  # if the member cannot recover"
-                                    .formatted(
-                                            logs(host),
-                                            PlanContext.memberOf(host),
-                                            context.spec().name())));
+                            logs(host)
+                                    .then(
+                                            Subcommand.MEMBER_REPLACE
+                                                    .on(context.spec().name())
+                                                    .with(PlanContext.memberOf(host))
+                                                    .comment("if the member cannot recover"))));
         }
         var decision = host.running() ? stop(host, failure) : start(host, rollout.from(), failure);
         // If no member responds, trying is the only way to find out. An etcd that is too old exits.
@@ -177,8 +180,9 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                             "cannot %s while %s is a learner"
                                     .formatted(
                                             action(), view.learners().getFirst().member().label()),
-                            "quorate cluster apply -c %s  # finishes the membership change"
-                                    .formatted(context.spec().name())));
+                            Subcommand.CLUSTER_APPLY
+                                    .on(context.spec().name())
+                                    .comment("finishes the membership change")));
         }
         for (var host : hosts()) {
             if (!host.reachable()) {
@@ -202,13 +206,13 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                                 ErrorCode.RECORD_MISMATCH,
                                 "cannot %s: the member on host %s was not started by Quorate from its data directory"
                                         .formatted(action(), host.name()),
-                                "quorate member replace %s -c %s"
-                                        .formatted(
+                                Subcommand.MEMBER_REPLACE
+                                        .on(context.spec().name())
+                                        .with(
                                                 context.memberAt(host)
                                                         .orElseThrow()
                                                         .member()
-                                                        .label(),
-                                                context.spec().name())));
+                                                        .label())));
             }
         }
         // A higher quota is one way to resolve an alarm, so only an upgrade is refused.
@@ -271,8 +275,9 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                         ErrorCode.ROLLOUT_FAILED,
                         "not every member reports the cluster version %s after %s"
                                 .formatted(wanted, Text.duration(PlanContext.TIMEOUT)),
-                        "quorate cluster status -c %s\n%s  # to try again"
-                                .formatted(context.spec().name(), upgradeCommand())));
+                        Subcommand.CLUSTER_STATUS
+                                .on(context.spec().name())
+                                .then(upgradeCommand().comment("to try again"))));
     }
 
     private List<HostView> hosts() {
@@ -313,9 +318,9 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                 ? new Refuse(
                         refuse.code(),
                         refuse.problem(),
-                        PlanContext.OUTAGE
-                                + upgradeCommand()
-                                + " --override quorum-margin --reason REASON")
+                        PlanContext.OUTAGE.then(
+                                upgradeCommand()
+                                        .with("--override", "quorum-margin", "--reason", "REASON")))
                 : decision;
     }
 
@@ -337,12 +342,11 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
         return rollout.upgrade() ? "etcd " + settings.version() : "the %s flags".formatted(which);
     }
 
-    private String upgradeCommand() {
+    private Remedy upgradeCommand() {
         return UpgradePath.command(context.spec().name(), rollout.to().version());
     }
 
-    private String logs(HostView host) {
-        return "quorate member logs %s -c %s"
-                .formatted(PlanContext.memberOf(host), context.spec().name());
+    private Remedy logs(HostView host) {
+        return Subcommand.MEMBER_LOGS.on(context.spec().name()).with(PlanContext.memberOf(host));
     }
 }

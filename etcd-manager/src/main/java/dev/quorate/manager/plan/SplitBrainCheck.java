@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -48,7 +50,18 @@ record SplitBrainCheck(PlanContext context) {
                 ErrorCode.SPLIT_BRAIN,
                 "split brain: two clusters each have a quorum and may have writes that the other lacks (%s)"
                         .formatted(conflict),
-                "check which cluster has the writes to keep, then run for each member of the other:\nquorate member stop MEMBER -c %1$s --override quorum-margin --reason REASON\nquorate member replace MEMBER -c %1$s"
-                        .formatted(context.spec().name()));
+                Remedy.check(
+                                "check which cluster has the writes to keep, then run for each"
+                                        + " member of the other:")
+                        .then(
+                                Subcommand.MEMBER_STOP
+                                        .on(context.spec().name())
+                                        .with(
+                                                "MEMBER",
+                                                "--override",
+                                                "quorum-margin",
+                                                "--reason",
+                                                "REASON"))
+                        .then(Subcommand.MEMBER_REPLACE.on(context.spec().name()).with("MEMBER")));
     }
 }

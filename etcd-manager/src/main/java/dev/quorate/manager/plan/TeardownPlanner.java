@@ -1,5 +1,7 @@
 package dev.quorate.manager.plan;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.plan.model.Decision;
@@ -24,8 +26,18 @@ record TeardownPlanner(PlanContext context) {
                         refuse.code(),
                         refuse.problem(),
                         refuse.remedy()
-                                + "\nif the host is lost, check that it is powered off or cut off from the clients, then run:\nquorate cluster destroy %s --override unreachable-hosts --reason REASON"
-                                        .formatted(context.spec().name()));
+                                .then(
+                                        Remedy.check(
+                                                "if the host is lost, check that it is powered off"
+                                                    + " or cut off from the clients, then run:"))
+                                .then(
+                                        Subcommand.CLUSTER_DESTROY
+                                                .on(context.spec().name())
+                                                .with(
+                                                        "--override",
+                                                        "unreachable-hosts",
+                                                        "--reason",
+                                                        "REASON")));
             }
             if (host.running() && host.owned()) {
                 return context.guard()

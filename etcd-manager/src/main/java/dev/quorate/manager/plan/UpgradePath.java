@@ -1,6 +1,8 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -8,7 +10,6 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /// Knows which version changes etcd supports in one rolling restart, according to its upgrade
 /// guides.
@@ -31,8 +32,9 @@ public final class UpgradePath {
                     new Refuse(
                             ErrorCode.UPGRADE_UNSUPPORTED,
                             problem + "etcd has no online downgrade to 3.4",
-                            "quorate backup list -c %s  # then restore a backup from before the upgrade"
-                                    .formatted(spec.name())));
+                            Subcommand.BACKUP_LIST
+                                    .on(spec.name())
+                                    .comment("then restore a backup from before the upgrade")));
         }
         var floor =
                 FLOORS.stream()
@@ -63,7 +65,7 @@ public final class UpgradePath {
                                                                 + " time"),
                                 chain.stream()
                                         .map(version -> command(spec.name(), version))
-                                        .collect(Collectors.joining("\n"))));
+                                        .collect(Remedy.inOrder())));
     }
 
     /// Refuses to apply a spec with a version that no member has.
@@ -74,11 +76,11 @@ public final class UpgradePath {
                 ErrorCode.SPEC_NOT_APPLICABLE,
                 "cannot change the etcd version by applying a spec: the cluster has %s, but %s sets %s"
                         .formatted(running, file, spec.version()),
-                "%s\nor set version: %s in %s"
-                        .formatted(command(spec.name(), spec.version()), running, file));
+                command(spec.name(), spec.version())
+                        .or(Remedy.check("set version: %s in %s".formatted(running, file))));
     }
 
-    public static String command(String cluster, EtcdVersion version) {
-        return "quorate cluster upgrade %s -c %s".formatted(version, cluster);
+    public static Remedy command(String cluster, EtcdVersion version) {
+        return Subcommand.CLUSTER_UPGRADE.on(cluster).with(version);
     }
 }

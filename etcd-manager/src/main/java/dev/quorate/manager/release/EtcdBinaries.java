@@ -2,6 +2,8 @@ package dev.quorate.manager.release;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -11,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -103,7 +106,7 @@ public record EtcdBinaries(
                 "cannot run etcd from %s: permission denied; the file system may be mounted noexec"
                         .formatted(path),
                 "Nothing was installed or started.",
-                "set QUORATE_CACHE or QUORATE_ETCD_BIN to another file system");
+                Remedy.check("set QUORATE_CACHE or QUORATE_ETCD_BIN to another file system"));
     }
 
     /// Checks all binaries.
@@ -116,31 +119,40 @@ public record EtcdBinaries(
     }
 
     /// A directory in the cache is named after its platform.
-    private String platformOption() {
+    private List<String> platformOption() {
         return Platform.SERVERS.stream()
                 .filter(other ->
                         directory.endsWith(other.toString())
                                 && !other.equals(Machine.current().platform()))
-                .map(other -> " --platform " + other)
+                .map(other -> List.of("--platform", other.toString()))
                 .findFirst()
-                .orElse("");
+                .orElse(List.of());
     }
 
-    private String remedy() {
+    private Remedy remedy() {
         return switch (origin) {
             case CONFIGURED ->
-                    "quorate etcd install %s --from %s  # if the change was intended\n"
-                                    .formatted(version, directory)
-                            + "otherwise remove %s from QUORATE_ETCD_BIN, then run:\nquorate etcd install %s"
-                                    .formatted(directory, version);
+                    Subcommand.ETCD_INSTALL
+                            .with(version, "--from", directory)
+                            .comment("if the change was intended")
+                            .then(
+                                    Remedy.check(
+                                            "otherwise remove %s from QUORATE_ETCD_BIN, then run:"
+                                                    .formatted(directory)))
+                            .then(Subcommand.ETCD_INSTALL.with(version));
             case ON_PATH ->
-                    "quorate etcd install %s\n".formatted(version)
-                            + "quorate etcd install %s --from %s  # instead, if the change was intended"
-                                    .formatted(version, directory);
-            case COPIED -> "quorate etcd copy -c NAME  # copies the binaries again";
+                    Subcommand.ETCD_INSTALL
+                            .with(version)
+                            .then(
+                                    Subcommand.ETCD_INSTALL
+                                            .with(version, "--from", directory)
+                                            .comment("instead, if the change was intended"));
+            case COPIED -> Subcommand.ETCD_COPY.on("NAME").comment("copies the binaries again");
             case OFFICIAL, GO_MODULES, DEBIAN, IMPORTED ->
-                    "quorate etcd install %s%s  # reinstalls the binaries"
-                            .formatted(version, platformOption());
+                    Subcommand.ETCD_INSTALL
+                            .with(version)
+                            .withAll(platformOption())
+                            .comment("reinstalls the binaries");
         };
     }
 }

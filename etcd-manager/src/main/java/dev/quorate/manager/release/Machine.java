@@ -1,5 +1,8 @@
 package dev.quorate.manager.release;
 
+import dev.quorate.RemedyRenderer;
+import dev.quorate.RemedyStep;
+
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -41,6 +44,15 @@ public record Machine(
     /// Returns whether this is Quorate's image, which has no systemd, apt or sudo.
     public boolean container() {
         return variable("QUORATE_CONTAINER").isPresent();
+    }
+
+    /// Returns the renderer for remedies that are followed on this machine.
+    public RemedyRenderer remedies() {
+        return RemedyRenderer.at(place());
+    }
+
+    public RemedyStep.Place place() {
+        return container() ? RemedyStep.Place.CONTAINER : RemedyStep.Place.SERVER;
     }
 
     /// Returns an environment variable. A blank value counts as unset.

@@ -3,6 +3,8 @@ package dev.quorate.manager.replace;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.state.ClusterRecord;
@@ -14,7 +16,6 @@ import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -181,7 +182,7 @@ public record DataReplacement(
         return ErrorCode.CONFLICT.error(
                 "cluster \"%s\" changed after this plan was made".formatted(cluster),
                 "Nothing was changed by this command.",
-                "run the same command again to get a new plan");
+                Remedy.check("run the same command again to get a new plan"));
     }
 
     /// Runs the remaining phases of the replacement in the record.
@@ -225,7 +226,7 @@ public record DataReplacement(
         throw ErrorCode.STEP_FAILED.error(
                 "the restored members do not stay healthy",
                 "The restored data is installed.",
-                "quorate cluster status -c " + state.name());
+                Subcommand.CLUSTER_STATUS.on(state.name()));
     }
 
     /// Stores a mismatch, because it cannot always be observed again: after a compaction, the
@@ -245,17 +246,20 @@ public record DataReplacement(
     /// Returns the error for a replacement that cannot be resumed, because its data is wrong.
     public static OperatorException mismatch(ClusterRecord record) {
         var last = record.inPlace().orElseThrow();
-        var remedy = new ArrayList<String>();
+        Remedy remedy =
+                Subcommand.BACKUP_WINDOW
+                        .on(record.name())
+                        .comment("shows the other points that can be restored")
+                        .then(
+                                Subcommand.RESTORE_RUN
+                                        .on(record.name())
+                                        .with("--to-revision", "REVISION", "--in-place")
+                                        .comment("restores one of them"));
         // Another undo would only resume a failed one.
         if (!last.request().equals(Request.UNDO)) {
-            remedy.add("quorate restore undo -c %1$s  # returns to the state before the restore");
+            remedy = undo(record).then(remedy);
         }
-        remedy.add("quorate backup window -c %1$s  # shows the other points that can be restored");
-        remedy.add(
-                "quorate restore run -c %1$s --to-revision REVISION --in-place  # restores one of"
-                        + " them");
-        return ErrorCode.VERIFICATION_FAILED.error(
-                last.mismatch().orElseThrow(), String.join("\n", remedy).formatted(record.name()));
+        return ErrorCode.VERIFICATION_FAILED.error(last.mismatch().orElseThrow(), remedy);
     }
 
     /// Returns the error for a replacement in phase [Phase#LOST].
@@ -266,15 +270,28 @@ public record DataReplacement(
                 "cannot resume the restore: its members were started and may have served clients,"
                         + " but most of them are unreachable or have lost their data",
                 "The remaining members and the data from before the restore were not changed.",
-                (recoversQuorum
-                                ? "quorate dr recover-quorum -c %s  # recovers from the remaining"
-                                        + " members"
-                                : record.inPlace().orElseThrow().request().equals(Request.UNDO)
-                                        ? "quorate restore run -c %s --latest --in-place  #"
-                                                + " restores the newest backup"
-                                        : "quorate restore undo -c %s  # returns to the state"
-                                                + " before the restore")
-                        .formatted(record.name()));
+                afterLoss(record, recoversQuorum));
+    }
+
+    private static Remedy afterLoss(ClusterRecord record, boolean recoversQuorum) {
+        if (recoversQuorum) {
+            return Subcommand.DR_RECOVER_QUORUM
+                    .on(record.name())
+                    .comment("recovers from the remaining members");
+        }
+        if (record.inPlace().orElseThrow().request().equals(Request.UNDO)) {
+            return Subcommand.RESTORE_RUN
+                    .on(record.name())
+                    .with("--latest", "--in-place")
+                    .comment("restores the newest backup");
+        }
+        return undo(record);
+    }
+
+    private static Remedy undo(ClusterRecord record) {
+        return Subcommand.RESTORE_UNDO
+                .on(record.name())
+                .comment("returns to the state before the restore");
     }
 
     /// Ends the replacement, after which the same command would begin a new one.

@@ -1,6 +1,7 @@
 package dev.quorate.manager.replace;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -66,8 +67,8 @@ public interface DataTarget extends AutoCloseable {
 
     /// Updates the spec after the last phase, and returns the commands that the cluster's owner
     /// still has to run.
-    default List<String> conclude(Intent.Restore request) throws IOException, InterruptedException {
-        return List.of();
+    default Remedy conclude(Intent.Restore request) throws IOException, InterruptedException {
+        return Remedy.NONE;
     }
 
     /// Removes anything that the target has started in order to reach the data.

@@ -3,6 +3,8 @@ package dev.quorate.manager.replace;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
@@ -50,10 +52,9 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
 
     /// Refuses members that would keep serving the old data.
     ///
-    /// @param command the command line after `quorate`
     /// @param skipUnreachable accepts silent hosts. It does not apply to a member that answers
     ///   Quorate, because that can also answer clients.
-    public void requireFenceable(String command, boolean skipUnreachable) {
+    public void requireFenceable(boolean skipUnreachable) {
         var responding =
                 unfenced().stream().filter(HostView::anyEtcdResponds).map(HostView::name).toList();
         if (!responding.isEmpty()) {
@@ -61,8 +62,11 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                     ErrorCode.HOST_UNREACHABLE,
                     "cannot stop etcd on %s, where it still responds and would keep serving the old data"
                             .formatted(String.join(", ", responding)),
-                    "quorate host check -c %s  # then restore access, or stop etcd there or power off the host"
-                            .formatted(spec.name()));
+                    Subcommand.HOST_CHECK
+                            .on(spec.name())
+                            .comment(
+                                    "then restore access, or stop etcd there or power off the"
+                                            + " host"));
         }
         if (skipUnreachable || unfencedNames().isEmpty()) {
             return;
@@ -79,27 +83,10 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                 ErrorCode.HOST_UNREACHABLE,
                 "cannot stop the members on these hosts, which could keep serving the old data: "
                         + causes.collect(Collectors.joining(", ")),
-                (withoutHost().isEmpty()
-                                ? "quorate host check -c %1$s"
-                                : "quorate cluster apply -c %1$s -f SPEC  # with the hosts of all"
-                                        + " members")
-                        .concat(
-                                "\n"
-                                    + "check that these hosts are off or cut off from clients, and"
-                                    + " only then run:\n"
-                                    + "quorate %2$s --override unreachable-hosts --reason"
-                                    + " REASON%3$s")
-                        .formatted(spec.name(), command, elsewhere(command)));
+                reachOrSkip());
     }
 
-    private String elsewhere(String command) {
-        return view.hosts().stream().anyMatch(InPlaceHosts::usable)
-                        || command.matches(".* (-f|--file)[ =].*|.*restore undo.*")
-                ? ""
-                : "\nquorate %s -f SPEC  # to move to other hosts or addresses".formatted(command);
-    }
-
-    private static OperatorException refused(ErrorCode code, String problem, String remedy) {
+    private static OperatorException refused(ErrorCode code, String problem, Remedy remedy) {
         return code.error(problem, remedy).as(Failure.REFUSED);
     }
 
@@ -159,8 +146,13 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
             throw refused(
                     ErrorCode.NO_FREE_HOST,
                     "cannot restore in place: no host of the cluster is reachable and usable",
-                    "quorate host check -c %1$s\nquorate dr recover-quorum -c %1$s -f SPEC  # to move to other hosts or addresses"
-                            .formatted(spec.name()));
+                    Subcommand.HOST_CHECK
+                            .on(spec.name())
+                            .then(
+                                    Subcommand.DR_RECOVER_QUORUM
+                                            .on(spec.name())
+                                            .with("-f", "SPEC")
+                                            .comment("to move to other hosts or addresses")));
         }
         int lastRank = rank(usable.get(members - 1));
         var certain =
@@ -197,5 +189,32 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                 .mapToInt(name -> Integer.parseInt(name.substring(spec.name().length() + 1)))
                 .max()
                 .orElse(0);
+    }
+
+    private Remedy reachOrSkip() {
+        Remedy reach =
+                withoutHost().isEmpty()
+                        ? Subcommand.HOST_CHECK.on(spec.name())
+                        : Subcommand.CLUSTER_APPLY
+                                .on(spec.name())
+                                .with("-f", "SPEC")
+                                .comment("with the hosts of all members");
+        Remedy remedy =
+                reach.then(
+                                Remedy.check(
+                                        "check that these hosts are off or cut off from clients,"
+                                                + " and only then run:"))
+                        .then(
+                                Remedy.repeat()
+                                        .with(
+                                                "--override",
+                                                "unreachable-hosts",
+                                                "--reason",
+                                                "REASON"));
+        if (view.hosts().stream().anyMatch(InPlaceHosts::usable)) {
+            return remedy;
+        }
+        return remedy.or(
+                Remedy.repeat().with("-f", "SPEC").comment("move to other hosts or addresses"));
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.manager.spec;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.net.URI;
@@ -176,15 +178,18 @@ public record ExternalSpec(
 
     /// Returns the command that copies a renewed client certificate, or empty if the owner's file
     /// is used directly.
-    public Optional<String> refreshCommand(String cluster) {
+    public Optional<Remedy> refreshCommand(String cluster) {
         var targets = hosts.stream().flatMap(host -> host.ssh().stream()).toList();
-        return client.filter(
-                        files -> files.certFile().endsWith(Path.of(cluster, COPIED_CLIENT_FILE)))
-                .map(_ ->
-                        "quorate cluster adopt %s ".formatted(cluster)
-                                + (targets.isEmpty() ? "--discover" : SshTarget.option(targets))
-                                + "  # copies the certificate again, after it was renewed on the"
-                                + " nodes");
+        if (client.filter(files -> files.certFile().endsWith(Path.of(cluster, COPIED_CLIENT_FILE)))
+                .isEmpty()) {
+            return Optional.empty();
+        }
+        Remedy adopt =
+                targets.isEmpty()
+                        ? Subcommand.CLUSTER_ADOPT.with(cluster, "--discover")
+                        : Subcommand.CLUSTER_ADOPT.with(cluster, "--ssh", SshTarget.list(targets));
+        return Optional.of(
+                adopt.comment("copies the certificate again, after it was renewed on the nodes"));
     }
 
     /// Returns the refusal of an operation that only a managed cluster supports.
@@ -193,8 +198,10 @@ public record ExternalSpec(
         return ErrorCode.NOT_APPLICABLE.error(
                 "cluster \"%s\" is external: Quorate backs it up, but its owner%s manages its members and certificates"
                         .formatted(cluster, owner),
-                "quorate dr runbook -c %1$s  # how to repair or restore it\nquorate cluster forget %1$s  # stop backing it up"
-                        .formatted(cluster));
+                Subcommand.DR_RUNBOOK
+                        .on(cluster)
+                        .comment("how to repair or restore it")
+                        .then(Subcommand.CLUSTER_FORGET.on(cluster).comment("stop backing it up")));
     }
 
     /// Returns whether the endpoints use TLS.

@@ -30,15 +30,15 @@ public record SshTarget(
                 knownHosts.or(other::knownHosts));
     }
 
-    /// Returns the `--ssh` option that names these targets.
-    public static String option(List<SshTarget> targets) {
+    /// Returns the value of `--ssh` for these targets.
+    public static String list(List<SshTarget> targets) {
         return targets.stream()
                 .map(target ->
                         target.user.map(name -> name + "@").orElse("")
                                 + target.port
                                         .map(number -> Text.hostPort(target.host, number))
                                         .orElse(target.host))
-                .collect(Collectors.joining(",", "--ssh ", ""));
+                .collect(Collectors.joining(","));
     }
 
     /// Returns the target with OpenSSH's defaults.

@@ -1,5 +1,7 @@
 package dev.quorate.manager.state;
 
+import dev.quorate.Remedy;
+
 import java.time.Instant;
 import java.util.Optional;
 
@@ -17,17 +19,17 @@ public record ClusterEvent(
         String kind,
         String code,
         String text,
-        String remedy,
+        Remedy remedy,
         String user,
         Optional<Instant> endedAt) {
     private static final int FORMAT = 1;
 
     public static ClusterEvent of(Instant at, String kind, String text, String user) {
-        return new ClusterEvent(FORMAT, at, kind, "", text, "", user, Optional.empty());
+        return new ClusterEvent(FORMAT, at, kind, "", text, Remedy.NONE, user, Optional.empty());
     }
 
     public static ClusterEvent refusal(
-            Instant at, String code, String text, String remedy, String user) {
+            Instant at, String code, String text, Remedy remedy, String user) {
         return new ClusterEvent(FORMAT, at, "refuse", code, text, remedy, user, Optional.empty());
     }
 

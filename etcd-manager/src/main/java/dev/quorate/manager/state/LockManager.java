@@ -3,6 +3,8 @@ package dev.quorate.manager.state;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.local.ProcessStart;
@@ -63,9 +65,12 @@ public interface LockManager {
                                 holder.process(),
                                 Text.time(holder.since())),
                 holder.yields() || !holder.onThisMachine()
-                        ? "run the same command with --wait"
-                        : "run the same command with --wait\nkill %d  # to stop the other command instead"
-                                .formatted(holder.pid()));
+                        ? Remedy.repeat().with("--wait")
+                        : Remedy.repeat()
+                                .with("--wait")
+                                .then(
+                                        Remedy.shell("kill " + holder.pid())
+                                                .comment("to stop the other command instead")));
     }
 
     /// Returns the error for a holder that has lost its lock.
@@ -73,7 +78,7 @@ public interface LockManager {
         return ErrorCode.LOCK_LOST.error(
                 "lost the lock: this process missed its heartbeats, so another may have taken over",
                 "The next step was not started.",
-                "quorate cluster history NAME");
+                Subcommand.CLUSTER_HISTORY.on("NAME"));
     }
 
     /// The roles, each with its own lock.

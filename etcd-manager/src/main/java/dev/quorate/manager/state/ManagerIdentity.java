@@ -2,6 +2,8 @@ package dev.quorate.manager.state;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -49,17 +51,18 @@ public record ManagerIdentity(
             throw ErrorCode.UNFINISHED.error(
                     "the move of the state from %s to %s has not finished"
                             .formatted(arrivingFrom.get(), here),
-                    "%s\nquorate state migrate --to %s"
-                            .formatted(select(arrivingFrom.get()), quoted(here)));
+                    select(arrivingFrom.get())
+                            .then(Subcommand.STATE_MIGRATE.with("--to", quoted(here))));
         }
     }
 
     /// Returns the shell command after which Quorate uses the state at a URL.
-    public static String select(String url) {
+    public static Remedy select(String url) {
         return url.startsWith(FILE_SCHEME)
-                ? "export QUORATE_STATE= QUORATE_HOME="
-                        + quoted(url.substring(FILE_SCHEME.length()))
-                : "export QUORATE_STATE=" + quoted(url);
+                ? Remedy.shell(
+                        "export QUORATE_STATE= QUORATE_HOME="
+                                + quoted(url.substring(FILE_SCHEME.length())))
+                : Remedy.shell("export QUORATE_STATE=" + quoted(url));
     }
 
     private static String quoted(String word) {
@@ -81,7 +84,9 @@ public record ManagerIdentity(
             throw ErrorCode.STATE_TOO_NEW.error(
                     "cannot use the state in %s: it was written by a newer Quorate version (format %d; this version supports up to %d)"
                             .formatted(store.location(""), format, FORMAT),
-                    "use the newer Quorate version, or set QUORATE_HOME to another directory");
+                    Remedy.check(
+                            "use the newer Quorate version, or set QUORATE_HOME to another"
+                                    + " directory"));
         }
     }
 }

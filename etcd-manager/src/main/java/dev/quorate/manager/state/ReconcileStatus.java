@@ -1,5 +1,7 @@
 package dev.quorate.manager.state;
 
+import dev.quorate.Remedy;
+
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +21,7 @@ public record ReconcileStatus(
         String kind,
         String code,
         String text,
-        String remedy,
+        Remedy remedy,
         Instant since,
         Optional<Instant> until,
         List<ReconcileStatus> outstanding) {
@@ -33,7 +35,7 @@ public record ReconcileStatus(
             String kind,
             String code,
             String text,
-            String remedy,
+            Remedy remedy,
             Instant since,
             Optional<Instant> until) {
         return new ReconcileStatus(FORMAT, kind, code, text, remedy, since, until, List.of());

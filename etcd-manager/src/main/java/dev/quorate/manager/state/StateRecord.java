@@ -1,5 +1,6 @@
 package dev.quorate.manager.state;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.json.JsonRecord;
 
 import java.io.IOException;
@@ -42,7 +43,8 @@ public record StateRecord<T>(StateStore store, String key, Class<T> type) implem
 
     /// Reads a record that cannot be rebuilt if it is corrupt.
     public Optional<T> readEssential() throws IOException {
-        return read("restore the file from a copy; the clusters keep running without it");
+        return read(
+                Remedy.check("restore the file from a copy; the clusters keep running without it"));
     }
 
     /// Reads a record that must exist.

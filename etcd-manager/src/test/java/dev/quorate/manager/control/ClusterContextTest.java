@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster.Request;
@@ -141,7 +142,7 @@ class ClusterContextTest {
                     .isInstanceOfSatisfying(
                             OperatorException.class,
                             refused ->
-                                    assertThat(refused.remedy())
+                                    assertThat(refused.remedy().text())
                                             .contains("quorate cluster apply -c c"));
             context.open(request(new Intent.Reconcile()), spec, lock);
 
@@ -201,7 +202,9 @@ class ClusterContextTest {
         var spec = spec(directory);
         var missing =
                 ErrorCode.ETCD_NOT_FOUND.error(
-                        "etcd is gone", "Nothing was installed.", "quorate etcd list");
+                        "etcd is gone",
+                        "Nothing was installed.",
+                        Remedy.check("quorate etcd list"));
         try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
                 var lock = cluster.lock(Role.OPERATION, "create", "ann")) {
             var create =

@@ -100,7 +100,8 @@ class ClusterRegistryTest {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> clusters().prepare(wanted, "", Optional.of(others)))
                 .satisfies(refused ->
-                        assertThat(refused.remedy()).endsWith("quorate cluster destroy c"));
+                        assertThat(refused.remedy().text())
+                                .endsWith("quorate cluster destroy -c c"));
         try (var cluster = clusters().open("c")) {
             assertThat(cluster.managedSpec()).isEqualTo(spec);
         }
@@ -151,8 +152,8 @@ class ClusterRegistryTest {
                 .as("choosing free ports requires all specs")
                 .isThrownBy(() -> clusters().specs())
                 .withMessageContaining("the ports of cluster other")
-                .satisfies(
-                        unknown -> assertThat(unknown.remedy()).contains("fix " + file, "-f FILE"));
+                .satisfies(unknown ->
+                        assertThat(unknown.remedy().text()).contains("fix " + file, "-f FILE"));
         assertThat(clusters().readableSpecs())
                 .as("drills are short-lived")
                 .extracting(ClusterSpec::name)

@@ -41,8 +41,8 @@ class ConditionTrackerTest {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(tracker::load)
                 .withMessageContaining(file + " is corrupt")
-                .satisfies(
-                        damaged -> assertThat(damaged.remedy()).contains("\nrm " + file + "  #"));
+                .satisfies(damaged ->
+                        assertThat(damaged.remedy().text()).contains("\nrm " + file + "  #"));
 
         Files.delete(file);
         tracker.load();

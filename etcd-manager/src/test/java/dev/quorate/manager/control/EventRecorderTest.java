@@ -2,6 +2,8 @@ package dev.quorate.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ReconcileStatus;
@@ -33,7 +35,7 @@ class EventRecorderTest {
 
     private static ClusterEvent paused(Instant at) {
         return ClusterEvent.refusal(
-                at, "PAUSED", "paused by ann", "quorate cluster resume c", "daemon");
+                at, "PAUSED", "paused by ann", Subcommand.CLUSTER_RESUME.on("c"), "daemon");
     }
 
     /// Returns the recorder of a newly started daemon.
@@ -84,12 +86,12 @@ class EventRecorderTest {
                 new Refuse(
                         dev.quorate.ErrorCode.DRIFT,
                         "c-2 has other flags",
-                        "quorate member restart c-2 -c c");
+                        Subcommand.MEMBER_RESTART.on("c").with("c-2"));
         var full =
                 new Refuse(
                         dev.quorate.ErrorCode.NOSPACE,
                         "the database is full",
-                        "delete what is not needed");
+                        Remedy.check("delete what is not needed"));
         var events = events();
         events.outstanding(List.of(drift), AT);
         events.refused(drift.code().name(), drift.problem(), drift.remedy(), AT);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
+import dev.quorate.Remedy;
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
@@ -62,7 +63,8 @@ class FailureBackoffTest {
                         .begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
         for (var i = 0; i < TRIES; i++) {
             run.failed(step, why, AT);
-            backoff.recordFailure(run, code.error(why, "", "look").as(Failure.FAILED), Map.of());
+            backoff.recordFailure(
+                    run, code.error(why, "", Remedy.check("look")).as(Failure.FAILED), Map.of());
         }
         var begun = nanos.get();
         while (backoff.activeError(step.summary(), Map.of()).isPresent()) {

@@ -34,7 +34,7 @@ class AlarmDiagnosisTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOSPACE);
         assertThat(refusal.problem()).contains("2 GiB", "no data is lost");
-        assertThat(refusal.remedy()).isEqualTo("quorate cluster defrag -c c");
+        assertThat(refusal.remedy().text()).isEqualTo("quorate cluster defrag -c c");
     }
 
     @Test
@@ -54,7 +54,7 @@ class AlarmDiagnosisTest {
         var refusal = alarmed(WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY), "CORRUPT", 2).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
-        assertThat(refusal.remedy()).contains("member replace c-2", "alarm disarm");
+        assertThat(refusal.remedy().text()).contains("member replace c-2", "alarm disarm");
     }
 
     @Test
@@ -68,7 +68,7 @@ class AlarmDiagnosisTest {
             var refusal = cluster.refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
             assertThat(refusal.problem()).contains("no member is replaced");
-            assertThat(refusal.remedy()).doesNotContain("member replace");
+            assertThat(refusal.remedy().text()).doesNotContain("member replace");
         }
     }
 
@@ -83,7 +83,7 @@ class AlarmDiagnosisTest {
             var refusal = healthy.host(1, at -> withErrors(at, errors)).refusal();
             assertThat(refusal.code()).isEqualTo(ErrorCode.CORRUPT);
             assertThat(refusal.problem()).contains("rejects writes", "no member is replaced");
-            assertThat(refusal.remedy())
+            assertThat(refusal.remedy().text())
                     .startsWith("quorate etcdctl -c c -- endpoint hashkv --cluster");
         }
     }
@@ -97,7 +97,7 @@ class AlarmDiagnosisTest {
             var refusal = healthy.host(1, at -> withAlarm(at, alarm, REMOVED)).refusal();
             assertThat(refusal.code().name()).isEqualTo(alarm);
             assertThat(refusal.problem()).contains("rejects writes", "removed member");
-            assertThat(refusal.remedy())
+            assertThat(refusal.remedy().text())
                     .endsWith(alarm.equals("NOSPACE") ? "defrag -c c --no-compact" : "alarm disarm")
                     .doesNotContain("replace");
         }

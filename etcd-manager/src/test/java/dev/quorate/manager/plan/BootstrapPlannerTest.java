@@ -150,7 +150,8 @@ class BootstrapPlannerTest {
 
         assertThat(((Refuse) decision).code()).isEqualTo(ErrorCode.HOST_OCCUPIED);
         assertThat(((Refuse) decision).problem()).contains("member x-1 of cluster x");
-        assertThat(((Refuse) decision).remedy()).endsWith("quorate cluster create c -f FILE");
+        assertThat(((Refuse) decision).remedy().text())
+                .endsWith("quorate cluster create c -f FILE");
     }
 
     @Test
@@ -255,7 +256,7 @@ class BootstrapPlannerTest {
 
             assertThat(refusal.code()).isEqualTo(ErrorCode.HOST_UNREACHABLE);
             assertThat(refusal.problem()).contains("h3", why);
-            assertThat(refusal.remedy()).contains("/data/3 ");
+            assertThat(refusal.remedy().text()).contains("/data/3 ");
         }
     }
 
@@ -269,7 +270,8 @@ class BootstrapPlannerTest {
                         Refuse.class,
                         refuse -> {
                             assertThat(refuse.code()).isEqualTo(ErrorCode.TIMED_OUT);
-                            assertThat(refuse.remedy()).contains("quorate member logs c-3 -c c");
+                            assertThat(refuse.remedy().text())
+                                    .contains("quorate member logs c-3 -c c");
                         });
     }
 

@@ -67,7 +67,7 @@ class DegradedConditionsTest {
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
-        assertThat(refusal.remedy()).contains("member replace c-2");
+        assertThat(refusal.remedy().text()).contains("member replace c-2");
     }
 
     @Test
@@ -88,7 +88,7 @@ class DegradedConditionsTest {
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_STARTED);
-        assertThat(refusal.remedy()).contains("chown -R USER /data/2", "member replace c-2");
+        assertThat(refusal.remedy().text()).contains("chown -R USER /data/2", "member replace c-2");
     }
 
     @Test
@@ -106,7 +106,7 @@ class DegradedConditionsTest {
         var refusal = WatchedCluster.of(HEALTHY, HEALTHY, HEALTHY, HEALTHY).refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_VOTERS);
-        assertThat(refusal.remedy()).isEqualTo("quorate cluster apply -c c");
+        assertThat(refusal.remedy().text()).isEqualTo("quorate cluster apply -c c");
     }
 
     @Test
@@ -119,7 +119,7 @@ class DegradedConditionsTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
         assertThat(refusal.problem()).contains("c-2", "--debug=true");
-        assertThat(refusal.remedy()).contains("member restart c-2");
+        assertThat(refusal.remedy().text()).contains("member restart c-2");
     }
 
     @Test
@@ -129,7 +129,7 @@ class DegradedConditionsTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DRIFT);
         assertThat(refusal.problem()).contains("etcd version is 3.6.16, expected 3.6.11");
-        assertThat(refusal.remedy()).isEqualTo("quorate cluster upgrade 3.6.16 -c c");
+        assertThat(refusal.remedy().text()).isEqualTo("quorate cluster upgrade 3.6.16 -c c");
     }
 
     @Test
@@ -151,7 +151,7 @@ class DegradedConditionsTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
         assertThat(refusal.problem()).startsWith("c-2 is healthy");
-        assertThat(refusal.remedy()).isEqualTo("quorate member replace c-2 -c c");
+        assertThat(refusal.remedy().text()).isEqualTo("quorate member replace c-2 -c c");
     }
 
     @Test
@@ -167,7 +167,7 @@ class DegradedConditionsTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.DUPLICATE_MEMBER);
         assertThat(refusal.problem()).contains("c-2", "the data of member 7");
-        assertThat(refusal.remedy())
+        assertThat(refusal.remedy().text())
                 .startsWith("quorate member stop c-2 -c c\nquorate member replace");
     }
 

@@ -170,7 +170,7 @@ class LearnerPlannerTest {
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.STRAY_LEARNER);
         assertThat(((Refuse) decision).problem()).contains("c-3");
-        assertThat(((Refuse) decision).remedy()).contains("quorate member remove");
+        assertThat(((Refuse) decision).remedy().text()).contains("quorate member remove");
     }
 
     @Test

@@ -306,7 +306,7 @@ class MembershipPlannerTest {
         var decision = new Planner().decide(shape.spec(3), shape.view(), history, Shape.NOW);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.JOIN_FAILED);
-        assertThat(((Refuse) decision).remedy()).contains("quorate member logs h3 -c c");
+        assertThat(((Refuse) decision).remedy().text()).contains("quorate member logs h3 -c c");
     }
 
     @Test
@@ -343,10 +343,10 @@ class MembershipPlannerTest {
                             Refuse.class,
                             refuse -> {
                                 assertThat(refuse.code()).isEqualTo(ErrorCode.QUORUM_MARGIN);
-                                assertThat(refuse.remedy())
+                                assertThat(refuse.remedy().text())
                                         .contains(
                                                 "quorate cluster scale 3 -c c",
-                                                "quorate cluster destroy c");
+                                                "quorate cluster destroy -c c");
                             });
         }
     }
@@ -464,7 +464,7 @@ class MembershipPlannerTest {
                                     Shape.NOW);
 
             assertThat(refusal(decision)).isEqualTo(ErrorCode.NO_FREE_HOST);
-            assertThat(((Refuse) decision).remedy())
+            assertThat(((Refuse) decision).remedy().text())
                     .contains("quorate member remove c-2 -c c", "quorate member add -c c");
         }
     }

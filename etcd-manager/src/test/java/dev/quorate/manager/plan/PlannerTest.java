@@ -97,7 +97,7 @@ class PlannerTest {
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_LOST);
         assertThat(((Refuse) decision).problem()).contains("c-2", "c-3");
-        assertThat(((Refuse) decision).remedy()).contains("quorate restore plan");
+        assertThat(((Refuse) decision).remedy().text()).contains("quorate restore plan");
     }
 
     @Test

@@ -68,7 +68,7 @@ class ProcessPlannerTest {
         var decision = Shape.of(HEALTHY).decide(new Intent.Restart(List.of("h1"), false), 1);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.QUORUM_MARGIN);
-        assertThat(((Refuse) decision).remedy())
+        assertThat(((Refuse) decision).remedy().text())
                 .startsWith(
                         "check that clients can tolerate an outage, then run:\n"
                             + "quorate member restart c-1 -c c --override quorum-margin --reason"
@@ -172,7 +172,8 @@ class ProcessPlannerTest {
         var decision = Shape.of(HEALTHY, HEALTHY, WIPED).decide(new Intent.Start(List.of("h3")), 3);
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.DATA_LOST);
-        assertThat(((Refuse) decision).remedy()).isEqualTo("quorate member replace c-3 -c c");
+        assertThat(((Refuse) decision).remedy().text())
+                .isEqualTo("quorate member replace c-3 -c c");
     }
 
     @Test
@@ -190,7 +191,7 @@ class ProcessPlannerTest {
     void suggestsRestoreWhenDataAndQuorumAreLost() {
         var decision = Shape.of(HEALTHY, WIPED, WIPED).decide(new Intent.Start(List.of("h3")), 3);
 
-        assertThat(((Refuse) decision).remedy()).contains("quorate restore plan");
+        assertThat(((Refuse) decision).remedy().text()).contains("quorate restore plan");
     }
 
     @Test

@@ -136,7 +136,7 @@ class ReplacementPolicyTest {
         for (var written : List.of(1, 5)) {
             var healthy = WatchedCluster.of(three).withSpec(three.spec(written)).applied(3);
             assertThat(healthy.refusal().code()).isEqualTo(ErrorCode.NOT_APPLIED);
-            assertThat(healthy.refusal().remedy()).isEqualTo("quorate cluster apply -c c");
+            assertThat(healthy.refusal().remedy().text()).isEqualTo("quorate cluster apply -c c");
             assertThat(WatchedCluster.of(two).withSpec(two.spec(written)).applied(3).step())
                     .isInstanceOf(AddLearner.class);
         }
@@ -181,7 +181,7 @@ class ReplacementPolicyTest {
 
         assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.NOT_SERVING);
         assertThat(cluster.refusal().problem()).contains("c-2", "the disk is not responding");
-        assertThat(cluster.refusal().remedy())
+        assertThat(cluster.refusal().remedy().text())
                 .endsWith("quorate member replace c-2 -c c  # if the disk is lost")
                 .doesNotContain("member logs");
         assertThat(
@@ -288,7 +288,7 @@ class ReplacementPolicyTest {
                         .refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_LOST);
-        assertThat(refusal.remedy()).contains("quorate restore plan");
+        assertThat(refusal.remedy().text()).contains("quorate restore plan");
     }
 
     @Test
@@ -306,7 +306,7 @@ class ReplacementPolicyTest {
             }
 
             assertThat(cluster.refusal().code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
-            assertThat(cluster.refusal().remedy()).isEqualTo(DIAGNOSE_REMEDY);
+            assertThat(cluster.refusal().remedy().text()).isEqualTo(DIAGNOSE_REMEDY);
         }
     }
 
@@ -321,7 +321,7 @@ class ReplacementPolicyTest {
                         refusal -> {
                             assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_UNCONFIRMED);
                             assertThat(refusal.problem()).contains("h2, h3").doesNotContain("h1");
-                            assertThat(refusal.remedy()).isEqualTo(DIAGNOSE_REMEDY);
+                            assertThat(refusal.remedy().text()).isEqualTo(DIAGNOSE_REMEDY);
                         });
     }
 

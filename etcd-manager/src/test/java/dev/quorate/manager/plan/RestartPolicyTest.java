@@ -109,7 +109,8 @@ class RestartPolicyTest {
         var moved = cluster.moved(3, true);
 
         assertThat(moved.refusal().code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
-        assertThat(moved.refusal().remedy()).contains("member update 0000000000000003 --peer-urls");
+        assertThat(moved.refusal().remedy().text())
+                .contains("member update 0000000000000003 --peer-urls");
         assertThat(moved.stopped("c-3").refusal().code()).isEqualTo(ErrorCode.RECORD_MISMATCH);
         assertThat(cluster.moved(3, false).repair()).isNotInstanceOf(Proceed.class);
         assertThat(moved.decide(new Intent.Reconcile())).isInstanceOf(Wait.class);
@@ -177,7 +178,7 @@ class RestartPolicyTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.CRASH_LOOP);
         assertThat(refusal.problem()).contains("unknown flag: --x");
-        assertThat(refusal.remedy())
+        assertThat(refusal.remedy().text())
                 .contains("quorate member logs c-2 -c c", "quorate member start c-2 -c c");
     }
 
@@ -242,7 +243,7 @@ class RestartPolicyTest {
 
         var refusal = full.withDiagnostics(2, free(3 << 20)).refusal();
         assertThat(refusal.problem()).contains("less than 4 MiB free in /data/2");
-        assertThat(refusal.remedy()).contains("quorate member quarantine list");
+        assertThat(refusal.remedy().text()).contains("quorate member quarantine list");
         assertThat(full.withDiagnostics(2, free(1 << 30)).step()).isInstanceOf(StartMember.class);
     }
 

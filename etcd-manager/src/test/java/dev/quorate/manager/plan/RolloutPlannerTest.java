@@ -68,7 +68,7 @@ class RolloutPlannerTest {
 
     @Test
     void refusesToBeginWithMemberDownOrLearnerOrSingleVoter() {
-        assertThat(((Refuse) preview(ONE_DOWN, "3.7.3", 6).end()).remedy())
+        assertThat(((Refuse) preview(ONE_DOWN, "3.7.3", 6).end()).remedy().text())
                 .isEqualTo("quorate member start c-3 -c c");
         assertThat(
                         ((Refuse)
@@ -80,7 +80,7 @@ class RolloutPlannerTest {
                                                 .end())
                                 .problem())
                 .endsWith("c-4 is a learner");
-        assertThat(((Refuse) preview(Shape.of(HEALTHY), "3.7.3", 6).end()).remedy())
+        assertThat(((Refuse) preview(Shape.of(HEALTHY), "3.7.3", 6).end()).remedy().text())
                 .startsWith(
                         "check that clients can tolerate an outage, then run:\n"
                             + "quorate cluster upgrade 3.7.3 -c c --override quorum-margin --reason"

@@ -75,7 +75,7 @@ class SplitBrainCheckTest {
 
         var newer = removed.withAppliedIndexes(Map.of(id(3), Shape.INDEX + 1));
         assertThat(newer.refusal().code()).isEqualTo(ErrorCode.MEMBER_AHEAD);
-        assertThat(newer.refusal().remedy()).contains("quorate cluster apply -c c");
+        assertThat(newer.refusal().remedy().text()).contains("quorate cluster apply -c c");
 
         // An operator may be about to add another member on this host.
         var older = removed.withAppliedIndexes(Map.of(id(3), Shape.INDEX));

@@ -39,7 +39,7 @@ class UpgradePathTest {
         "3.7.3,3.5.33,3.6.16 3.5.33"
     })
     void listsEveryUpgradeOfALongerJump(String from, String to, String chain) {
-        assertThat(check(from, to).orElseThrow().remedy().lines())
+        assertThat(check(from, to).orElseThrow().remedy().text().lines())
                 .containsExactlyElementsOf(
                         Stream.of(chain.split(" "))
                                 .map("quorate cluster upgrade %s -c c"::formatted)

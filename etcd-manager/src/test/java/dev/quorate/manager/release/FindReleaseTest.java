@@ -127,7 +127,7 @@ class FindReleaseTest {
         assertThat(refusal)
                 .hasMessageContaining(first.digest(EtcdBinary.ETCD).hex())
                 .hasMessageContaining(Sha256.of(bench.path().resolve("etcd")).hex());
-        assertThat(refusal.remedy())
+        assertThat(refusal.remedy().text())
                 .contains("quorate etcd install 3.6.16")
                 .contains("--from " + bench.path());
     }

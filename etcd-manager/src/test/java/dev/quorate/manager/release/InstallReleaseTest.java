@@ -146,7 +146,7 @@ public class InstallReleaseTest {
                                                 "no-mirror/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz")),
                         "  Go modules: go not found in PATH",
                         "  Debian packages: tried only by `quorate etcd install 3.6.16`");
-        assertThat(refusal.remedy())
+        assertThat(refusal.remedy().text())
                 .contains("etcd-v3.6.16-linux-amd64.tar.gz")
                 .contains("quorate etcd install 3.6.16 --from FILE");
     }
@@ -159,7 +159,7 @@ public class InstallReleaseTest {
                                 .install(EtcdVersion.parse("3.5.2"), ReleaseProgress.SILENT));
 
         assertThat(refusal.failure()).isEqualTo(Failure.REFUSED);
-        assertThat(refusal.remedy()).contains("quorate etcd install 3.5.35");
+        assertThat(refusal.remedy().text()).contains("quorate etcd install 3.5.35");
         assertThat(bench.cache()).doesNotExist();
     }
 

@@ -120,7 +120,7 @@ class OtherPlatformTest {
         var refusal = InstallReleaseTest.refusal(this::obtain);
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.ETCD_NOT_FOUND);
-        assertThat(refusal.remedy())
+        assertThat(refusal.remedy().text())
                 .contains(
                         "etcd-v3.6.16-linux-arm64.tar.gz",
                         "quorate etcd install 3.6.16 --platform linux-arm64 --from FILE");

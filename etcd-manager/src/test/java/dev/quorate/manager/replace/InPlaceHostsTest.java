@@ -19,9 +19,9 @@ class InPlaceHostsTest {
         var view = new ClusterView(Shape.NOW, all.membership(), all.hosts().subList(0, 2));
         var hosts = new InPlaceHosts(shape.spec(3), view);
 
-        assertThatThrownBy(() -> hosts.requireFenceable("restore run", false))
+        assertThatThrownBy(() -> hosts.requireFenceable(false))
                 .hasMessageContaining("the host of c-3 (not in the spec)");
-        hosts.requireFenceable("restore run", true);
+        hosts.requireFenceable(true);
         assertThat(String.join("\n", hosts.notes(hosts.placements(List.of()))))
                 .contains("cannot be stopped now: c-3", "until you stop them", "gets 2 of its 3");
     }

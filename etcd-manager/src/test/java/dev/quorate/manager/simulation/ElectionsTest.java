@@ -52,7 +52,7 @@ class ElectionsTest {
                     .filteredOn(entry -> entry.code().equals("STEP_FAILED"))
                     .isNotEmpty()
                     .allSatisfy(entry ->
-                            assertThat(entry.remedy())
+                            assertThat(entry.remedy().text())
                                     .isEqualTo(
                                             "quorate cluster status -c c"
                                                     + "  # the daemon retries automatically"));

@@ -3,6 +3,7 @@ package dev.quorate.manager.simulation;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
@@ -63,7 +64,7 @@ class ModelHosts implements TestHostAccess {
                                 throw ErrorCode.HOST_OCCUPIED.error(
                                         "there is already a member on " + host.name(),
                                         "The identity record was not changed.",
-                                        "inspect the host");
+                                        Remedy.check("inspect the host"));
                             }
                             world.invariants().beforeRecordWrite(program, machine, identity);
                             machine.write(identity);
@@ -182,7 +183,7 @@ class ModelHosts implements TestHostAccess {
         return code.error(
                         "the start guard on %s refused: %s".formatted(machine.name(), code),
                         "etcd was not started.",
-                        "inspect the host")
+                        Remedy.check("inspect the host"))
                 .as(Failure.REFUSED);
     }
 
@@ -211,7 +212,7 @@ class ModelHosts implements TestHostAccess {
                         throw ErrorCode.DATA_IN_USE.error(
                                 "etcd is running on " + host.name(),
                                 "Nothing was moved.",
-                                "stop the member first");
+                                Remedy.check("stop the member first"));
                     }
                     world.invariants().beforeQuarantine(program, machine);
                     world.log("%s: quarantined the data on %s", program.name(), host.name());

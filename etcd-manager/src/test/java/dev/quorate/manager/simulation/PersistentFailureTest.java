@@ -43,7 +43,8 @@ class PersistentFailureTest {
                     .singleElement()
                     .satisfies(entry -> {
                         assertThat(entry.code()).isEqualTo("ETCD_DENIED");
-                        assertThat(entry.remedy()).contains("quorate certs renew -c c --all");
+                        assertThat(entry.remedy().text())
+                                .contains("quorate certs renew -c c --all");
                     });
         }
     }
@@ -87,7 +88,8 @@ class PersistentFailureTest {
             assertThat(run.world().stateDirectory().events())
                     .filteredOn(entry -> entry.code().equals("VOLUME_MISSING"))
                     .isNotEmpty()
-                    .allSatisfy(entry -> assertThat(entry.remedy()).contains("mount the volume"));
+                    .allSatisfy(entry ->
+                            assertThat(entry.remedy().text()).contains("mount the volume"));
         }
     }
 

@@ -3,6 +3,8 @@ package dev.quorate.restore.drill;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.EtcdProcesses;
 import dev.quorate.manager.host.local.OomScore;
@@ -48,8 +50,8 @@ final class DrillWorkspace implements AutoCloseable {
             lock.close();
             throw ErrorCode.DRILL_IN_PROGRESS.error(
                     "another drill of cluster %s is in progress".formatted(cluster),
-                    "wait for the drill to finish, then check its result:\nquorate dr status -c "
-                            + cluster);
+                    Remedy.check("wait for the drill to finish, then check its result:")
+                            .then(Subcommand.DR_STATUS.on(cluster)));
         }
         var place = new DrillWorkspace(drills.resolve(cluster), lock);
         try {
@@ -92,7 +94,7 @@ final class DrillWorkspace implements AutoCloseable {
             throw ErrorCode.FAILED.error(
                     "cannot stop the processes of an earlier drill in %s".formatted(directory),
                     "Nothing else was changed.",
-                    "kill the processes, then run the same command again");
+                    Remedy.check("kill the processes, then run the same command again"));
         }
         DurableFiles.deleteTree(directory);
     }

@@ -1,6 +1,7 @@
 package dev.quorate.restore.external;
 
 import dev.quorate.Deadline;
+import dev.quorate.Remedy;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -74,5 +75,5 @@ public interface EtcdNode {
     }
 
     /// Returns the command that shows the log of `etcd` or `kube-apiserver` on this node.
-    String logCommand(String component);
+    Remedy logCommand(String component);
 }

@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
@@ -92,8 +93,12 @@ public final class ExternalSteps {
         return ErrorCode.CONTROL_PLANE_INVALID.error(
                 "cannot restore cluster \"%s\" in place: %s"
                         .formatted(cluster.name(), Text.printable(reason)),
-                "quorate cluster adopt %1$s --ssh USER@HOST,...  # adds hosts; while etcd is down, edit `hosts` in %2$s\nquorate dr runbook -c %1$s  # or restore by hand"
-                        .formatted(cluster.name(), cluster.state().specFile()));
+                Subcommand.CLUSTER_ADOPT
+                        .with(cluster.name(), "--ssh", "USER@HOST,...")
+                        .comment(
+                                "adds hosts; while etcd is down, edit `hosts` in "
+                                        + cluster.state().specFile())
+                        .or(Subcommand.DR_RUNBOOK.on(cluster.name()).comment("restore by hand")));
     }
 
     /// Refuses data that the members' etcd cannot run. Their owner chooses the version. All patch
@@ -103,8 +108,7 @@ public final class ExternalSteps {
             throw ErrorCode.UNSUPPORTED_VERSION.error(
                     "cannot restore a backup of etcd %s: the members run etcd %s"
                             .formatted(needed, running),
-                    "quorate backup list -c %s  # shows the other backups"
-                            .formatted(cluster.name()));
+                    Subcommand.BACKUP_LIST.on(cluster.name()).comment("shows the other backups"));
         }
     }
 

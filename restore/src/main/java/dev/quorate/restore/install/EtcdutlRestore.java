@@ -3,6 +3,7 @@ package dev.quorate.restore.install;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
@@ -170,7 +171,7 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
                 "%s failed to create the data directory of %s: %s"
                         .formatted(binaries.restoreTool().fileName(), member, reason),
                 "No member was started, and no partial data directory was left behind.",
-                "fix the cause, then run the same command again");
+                Remedy.check("fix the cause, then run the same command again"));
     }
 
     private static String lastLine(Path output) throws IOException {

@@ -3,6 +3,7 @@ package dev.quorate.restore.install;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 /// Checks that a backup is restored into the same etcd minor version or the next one.
@@ -16,7 +17,8 @@ public final class VersionCompatibility {
         }
         throw ErrorCode.UNSUPPORTED_VERSION.error(
                 "cannot restore a backup of etcd %s into etcd %s".formatted(taken, target),
-                "pass --etcd-version %s, or set that version in the spec"
-                        .formatted(taken.runnable()));
+                Remedy.check(
+                        "pass --etcd-version %s, or set that version in the spec"
+                                .formatted(taken.runnable())));
     }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.UnreadObjects;
@@ -50,7 +51,7 @@ public final class ControlPlaneRebuild {
     private final NoticeListener progress;
     private final String quarantine;
     private final Map<KubeadmNode, Change> changes = new LinkedHashMap<>();
-    private final List<String> renewals = new ArrayList<>();
+    private final List<Remedy> renewals = new ArrayList<>();
     private final List<String> written = new ArrayList<>();
     private final Optional<Instant> filesAt;
     private @Nullable Listing listing;
@@ -232,7 +233,7 @@ public final class ControlPlaneRebuild {
                                             ? "The restore ends after it has written the files."
                                                     + " Then renew them, and run it again:"
                                             : "Renew them after the restore:"));
-            notes.addAll(expired.commands());
+            notes.addAll(expired.commands().stream().map(Remedy::text).toList());
         }
     }
 
@@ -302,7 +303,7 @@ public final class ControlPlaneRebuild {
         if (!renewals.isEmpty()) {
             throw ErrorCode.CONTROL_PLANE_INVALID.error(
                     "the control plane cannot start with expired certificates",
-                    String.join("\n", renewals) + "\nthen run the same command again");
+                    renewals.stream().collect(Remedy.inOrder()).then(Remedy.RETRY));
         }
     }
 

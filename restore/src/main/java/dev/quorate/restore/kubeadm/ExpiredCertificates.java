@@ -2,6 +2,7 @@ package dev.quorate.restore.kubeadm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.manager.host.ssh.ExternalNode;
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
 /// The certificates of a node that have expired, and the commands that renew them.
 ///
 /// @param blocking whether the control plane cannot run before they are renewed
-record ExpiredCertificates(List<String> names, List<String> commands, boolean blocking) {
+record ExpiredCertificates(List<String> names, List<Remedy> commands, boolean blocking) {
     private static final Pattern RENEWABLE =
             Pattern.compile(
                     "/etc/kubernetes/(?:pki/(apiserver(?:-kubelet-client|-etcd-client)?|front-proxy-client|etcd/(?:server|peer|healthcheck-client))\\.crt|((?:admin|super-admin|controller-manager|scheduler)\\.conf))");
@@ -28,7 +29,7 @@ record ExpiredCertificates(List<String> names, List<String> commands, boolean bl
 
     static ExpiredCertificates of(KubeadmNode node, NodeFiles files, Instant now) {
         var names = new ArrayList<String>();
-        var commands = new ArrayList<String>();
+        var commands = new ArrayList<Remedy>();
         var blocking = false;
         for (var path : files.entries().keySet()) {
             var renewable = RENEWABLE.matcher(path);

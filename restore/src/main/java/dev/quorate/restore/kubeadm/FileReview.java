@@ -1,8 +1,7 @@
 package dev.quorate.restore.kubeadm;
 
-import static dev.quorate.ShellText.quoted;
-
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
@@ -19,6 +18,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Selects the saved files for empty nodes, and finds those that need the operator's consent.
 ///
@@ -63,8 +63,9 @@ public final class FileReview {
                         ErrorCode.NOT_FOUND.error(
                                 "no control plane files of node %s were saved until %s"
                                         .formatted(first.node(), time),
-                                "run the same command with --files-at %s  # the oldest version"
-                                        .formatted(first.savedAt())));
+                                Remedy.repeat()
+                                        .with("--files-at", first.savedAt())
+                                        .comment("the oldest version")));
     }
 
     private static Optional<Version> lastUntil(List<Version> versions, Instant time) {
@@ -186,23 +187,26 @@ public final class FileReview {
         if (unaccepted.isEmpty()) {
             return;
         }
-        var remedy = new ArrayList<String>();
+        Remedy remedy = Remedy.NONE;
         if (!alternatives.isEmpty()) {
-            remedy.add(
-                    "run the same command with --files-at %s  # without the later changes"
-                            .formatted(alternatives.last()));
+            remedy =
+                    Remedy.repeat()
+                            .with("--files-at", alternatives.last())
+                            .comment("without the later changes");
         }
-        remedy.add("check that no intruder has added or changed these files, and only then run:");
-        remedy.add(
-                "run the same command with"
-                        + unaccepted.stream()
-                                .map(path -> " --accept-file " + quoted(path))
-                                .collect(Collectors.joining()));
+        List<String> accept =
+                unaccepted.stream().flatMap(path -> Stream.of("--accept-file", path)).toList();
+        remedy =
+                remedy.then(
+                                Remedy.check(
+                                        "check that no intruder has added or changed these files,"
+                                                + " and only then run:"))
+                        .then(Remedy.repeat().withAll(accept));
         throw ErrorCode.UNCONFIRMED.error(
                 "the rebuild needs consent to write %s as root: %s"
                         .formatted(
                                 Text.count(unaccepted.size(), "file"),
                                 Text.printable(String.join(", ", unaccepted))),
-                String.join("\n", remedy));
+                remedy);
     }
 }

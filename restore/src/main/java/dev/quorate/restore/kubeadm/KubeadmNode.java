@@ -3,8 +3,9 @@ package dev.quorate.restore.kubeadm;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;
@@ -73,7 +74,8 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
             throw ErrorCode.NODE_EMPTY.error(
                     "node %s has no control plane manifests in %s, and none were saved"
                             .formatted(host.name(), MANIFESTS),
-                    "put the files of %s back, if you have a copy".formatted(host.name()));
+                    Remedy.check(
+                            "put the files of %s back, if you have a copy".formatted(host.name())));
         }
         saved.ifPresent(found -> files.putAll(manifests(found)));
         var etcd = check(host, files);
@@ -263,7 +265,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     }
 
     @Override
-    public String logCommand(String component) {
+    public Remedy logCommand(String component) {
         return ExternalNode.on(
                 shell.host(),
                 "sh -c 'tail -n 50 /var/log/pods/kube-system_%1$s-*/%1$s/*.log'"

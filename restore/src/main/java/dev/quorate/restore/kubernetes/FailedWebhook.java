@@ -1,5 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 
 import java.util.List;
@@ -38,13 +39,16 @@ record FailedWebhook(String name, String configuration, String namespace) {
         return Optional.empty();
     }
 
-    String remedy() {
+    Remedy remedy() {
         var patch =
                 "kubectl patch %s -p '{\"webhooks\":[{\"name\":\"%s\",\"failurePolicy\":\"%%s\"}]}'"
                         .formatted(ShellText.quoted(configuration), name);
-        return patch.formatted("Ignore")
-                + "  # admits all requests unchecked while the webhook is down\n"
-                + "run the same command again, and wait until the webhook's Pods are ready\n"
-                + patch.formatted("Fail");
+        return Remedy.shell(patch.formatted("Ignore"))
+                .comment("admits all requests unchecked while the webhook is down")
+                .then(
+                        Remedy.check(
+                                "run the same command again, and wait until the webhook's Pods are"
+                                        + " ready"))
+                .then(Remedy.shell(patch.formatted("Fail")));
     }
 }

@@ -2,6 +2,7 @@ package dev.quorate.restore.kubernetes;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Waiting;
 
 import tools.jackson.core.JacksonException;
@@ -225,8 +226,9 @@ public final class KubeClient implements AutoCloseable {
                 written
                         ? "Objects that were already created remain, and a second run skips them."
                         : "Nothing was changed.",
-                "check that kubectl works with the same kubeconfig, then run the same command"
-                        + " again");
+                Remedy.check(
+                        "check that kubectl works with the same kubeconfig, then run the same"
+                                + " command again"));
     }
 
     @Override

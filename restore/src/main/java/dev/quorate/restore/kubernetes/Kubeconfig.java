@@ -2,8 +2,9 @@ package dev.quorate.restore.kubernetes;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.certs.Tls;
 
 import org.snakeyaml.engine.v2.api.Load;
@@ -59,9 +60,9 @@ public record Kubeconfig(
         if (files.contains(":")) {
             throw ErrorCode.USAGE.error(
                     "KUBECONFIG lists several files",
-                    "export KUBECONFIG="
-                            + ShellText.quoted(files.split(":", -1)[0])
-                            + "  # or the file that has the cluster");
+                    Remedy.shell("export KUBECONFIG=" + ShellText.quoted(files.split(":", -1)[0]))
+                            .comment("the file that has the cluster")
+                            .asAlternative());
         }
         var usual = Path.of(variables.getOrDefault("HOME", ""), ".kube", "config");
         return files.isEmpty()
@@ -90,8 +91,9 @@ public record Kubeconfig(
             throw ErrorCode.CONFIG_INVALID.error(
                     "cannot use the Kubernetes API: this pod has no service account token and no"
                             + " kubeconfig",
-                    "upgrade the Helm release with --reuse-values --set %s=true, then run the same command again"
-                            .formatted(rights));
+                    Remedy.check(
+                            "upgrade the Helm release with --reuse-values --set %s=true, then run the same command again"
+                                    .formatted(rights)));
         }
         var host = variables.getOrDefault("KUBERNETES_SERVICE_HOST", "");
         var ca = SERVICE_ACCOUNT.resolve("ca.crt");
@@ -238,7 +240,8 @@ public record Kubeconfig(
     private static OperatorException invalid(Path file, String reason) {
         return ErrorCode.CONFIG_INVALID.error(
                 Text.printable("cannot use kubeconfig %s: %s".formatted(file, reason)),
-                "kubectl config view --kubeconfig " + ShellText.quoted(file.toString()));
+                Remedy.shell(
+                        "kubectl config view --kubeconfig " + ShellText.quoted(file.toString())));
     }
 
     @Override

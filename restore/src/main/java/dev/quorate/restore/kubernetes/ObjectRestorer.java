@@ -4,6 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
@@ -34,7 +35,7 @@ public final class ObjectRestorer {
 
     private final KubeClient api;
     private final List<ObjectStep> steps = new ArrayList<>();
-    private final Set<String> remedies = new LinkedHashSet<>();
+    private final Set<Remedy> remedies = new LinkedHashSet<>();
 
     /// The definitions that are to be created.
     private final Map<ObjectKey, ObjectStep> definitions = new HashMap<>();
@@ -55,8 +56,8 @@ public final class ObjectRestorer {
                         api.get(KubeClient.path("v1", "", "namespaces", name)).body())) {
             throw ErrorCode.KUBE_TERMINATING.error(
                     "cannot restore into namespace %s: it is still terminating".formatted(name),
-                    "kubectl describe namespace %s  # shows what remains; retry when the namespace is gone"
-                            .formatted(ShellText.quoted(name)));
+                    Remedy.shell("kubectl describe namespace " + ShellText.quoted(name))
+                            .comment("shows what remains; retry when the namespace is gone"));
         }
     }
 
@@ -93,8 +94,9 @@ public final class ObjectRestorer {
             throw ErrorCode.KUBE_TERMINATING.error(
                     "cannot restore namespace %s from this point: it was already terminating, so objects may be missing"
                             .formatted(step.key.name()),
-                    "choose a point with --to-time that is before "
-                            + step.entry.at("/metadata/deletionTimestamp").asString(""));
+                    Remedy.check(
+                            "choose a point with --to-time that is before "
+                                    + step.entry.at("/metadata/deletionTimestamp").asString("")));
         }
         var skipped = step.reasonToSkip(named, steps);
         if (skipped.isPresent()) {
@@ -183,7 +185,7 @@ public final class ObjectRestorer {
     }
 
     /// Returns the commands that remove the causes of failures.
-    public List<String> remedies() {
+    public List<Remedy> remedies() {
         return List.copyOf(remedies);
     }
 

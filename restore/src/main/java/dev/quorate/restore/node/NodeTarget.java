@@ -8,8 +8,9 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
@@ -341,7 +342,7 @@ public final class NodeTarget implements DataTarget {
     }
 
     @Override
-    public List<String> conclude(Intent.Restore request) throws IOException, InterruptedException {
+    public Remedy conclude(Intent.Restore request) throws IOException, InterruptedException {
         var kept = cluster.spec().accessibleHosts();
         var left = nodes.hosts().stream().filter(host -> !kept.contains(host)).toList();
         return new OwnerCommands(nodes)

@@ -5,6 +5,7 @@ import static dev.quorate.restore.external.ExternalSteps.wrongHosts;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
@@ -75,8 +76,12 @@ public record Nodes(
                     && failed.code() != ErrorCode.NODE_EMPTY) {
                 throw failed.failure() == Failure.HOST_ACCESS && !nodes.usable.isEmpty()
                         ? failed.withRemedy(
-                                "%s\nif that node is lost for good, remove it from `hosts` in %s"
-                                        .formatted(failed.remedy(), cluster.state().specFile()))
+                                failed.remedy()
+                                        .then(
+                                                Remedy.check(
+                                                        "if that node is lost for good, remove it"
+                                                                + " from `hosts` in "
+                                                                + cluster.state().specFile())))
                         : failed;
             }
         }
@@ -248,11 +253,22 @@ public record Nodes(
         if (!omitted.isEmpty() && !options.skipUnreachable()) {
             var first = omitted.firstEntry().getValue();
             throw first.withRemedy(
-                    "%s\nif these are lost for good: %s. Check that they are off and cannot return with their data, and only then run:\nquorate %s --override unreachable-hosts --reason REASON"
-                            .formatted(
-                                    first.remedy(),
-                                    Text.printable(String.join(", ", omitted.keySet())),
-                                    options.command()));
+                    first.remedy()
+                            .then(
+                                    Remedy.check(
+                                            "if these are lost for good: %s. Check that they are off and cannot return with their data, and only then run:"
+                                                    .formatted(
+                                                            Text.printable(
+                                                                    String.join(
+                                                                            ", ",
+                                                                            omitted.keySet())))))
+                            .then(
+                                    Remedy.repeat()
+                                            .with(
+                                                    "--override",
+                                                    "unreachable-hosts",
+                                                    "--reason",
+                                                    "REASON")));
         }
         return List.copyOf(omitted.keySet());
     }

@@ -1,6 +1,7 @@
 package dev.quorate.restore.node;
 
-import dev.quorate.ShellText;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.KnownMembers;
@@ -28,7 +29,7 @@ record OwnerCommands(Nodes nodes) {
             "sudo mv /etc/kubernetes/%skube-{apiserver,controller-manager,scheduler}.yaml"
                     + " /etc/kubernetes/%s";
     private static final String EVERY_NODE =
-            "  # on each control plane node, if Kubernetes uses this etcd";
+            "on each control plane node, if Kubernetes uses this etcd";
 
     /// Returns a note for the plan, if API servers may use the cluster and Quorate cannot stop
     /// them.
@@ -38,6 +39,7 @@ record OwnerCommands(Nodes nodes) {
                         "Stop the Kubernetes API servers first, because their caches would keep the"
                                 + " newer objects: "
                                 + MOVE.formatted("manifests/", "")
+                                + "  # "
                                 + EVERY_NODE)
                 : Optional.empty();
     }
@@ -56,16 +58,16 @@ record OwnerCommands(Nodes nodes) {
     /// @param left the hosts that are no longer members
     /// @param placed the names of the hosts that have the restored data
     /// @param before the members before the restore, as far as they are known
-    List<String> afterRestore(
-            List<HostSpec> left, List<String> placed, List<KnownMembers.Member> before)
+    Remedy afterRestore(List<HostSpec> left, List<String> placed, List<KnownMembers.Member> before)
             throws IOException, InterruptedException {
         var external = nodes.cluster().spec().requireExternal();
-        var commands = new ArrayList<String>();
+        var commands = new ArrayList<Remedy>();
         if (apiElsewhere()) {
             commands.add(
-                    MOVE.formatted("", "manifests/")
-                            + " && sudo systemctl restart kubelet"
-                            + EVERY_NODE);
+                    Remedy.shell(
+                                    MOVE.formatted("", "manifests/")
+                                            + " && sudo systemctl restart kubelet")
+                            .comment(EVERY_NODE));
         }
         for (var host : external.hosts()) {
             if (placed.contains(host.name()) && nodes.lost().containsKey(host.name())) {
@@ -78,19 +80,22 @@ record OwnerCommands(Nodes nodes) {
                                                         KubeadmNode.STOPPED,
                                                         KubeadmNode.MANIFESTS));
                 commands.add(
-                        ExternalNode.on(host, start)
-                                + ", if it returns and stays stopped; it has the restored data");
+                        Remedy.shell("sudo " + start)
+                                .comment(
+                                        "on node %s, if it returns and stays stopped; it has the restored data"
+                                                .formatted(host.name())));
             }
         }
         if (!left.isEmpty()) {
             commands.add(
-                    "sudo %s  # at once on %s, if they return with their old data"
-                            .formatted(
-                                    external.stopCommand(),
-                                    left.stream()
-                                            .map(HostSpec::name)
-                                            .collect(Collectors.joining(", "))));
-            commands.addAll(
+                    Remedy.shell("sudo " + external.stopCommand())
+                            .comment(
+                                    "at once on %s, if they return with their old data"
+                                            .formatted(
+                                                    left.stream()
+                                                            .map(HostSpec::name)
+                                                            .collect(Collectors.joining(", ")))));
+            commands.add(
                     addBack(
                             external.installation(),
                             left.stream().map(host -> peer(host, before)).toList()));
@@ -105,14 +110,15 @@ record OwnerCommands(Nodes nodes) {
                     all.stream()
                             .flatMap(target -> target.identityFile().stream())
                             .findFirst()
-                            .map(file -> " --ssh-key " + ShellText.quoted(file.toString()))
-                            .orElse("");
+                            .map(file -> List.of("--ssh-key", file.toString()))
+                            .orElse(List.of());
             commands.add(
-                    "quorate cluster adopt %s --ssh %s  # when they have joined, adds them to the spec again"
-                            .formatted(
-                                    name, SshTarget.option(all).replaceFirst("^--ssh ", "") + key));
+                    Subcommand.CLUSTER_ADOPT
+                            .with(name, "--ssh", SshTarget.list(all))
+                            .withAll(key)
+                            .comment("when they have joined, adds them to the spec again"));
         }
-        return commands;
+        return commands.stream().collect(Remedy.inOrder());
     }
 
     /// Returns the member that a host had, or else one like the others at the host's address.
@@ -135,36 +141,43 @@ record OwnerCommands(Nodes nodes) {
                                         + new Endpoint(host.address(), url.getPort())));
     }
 
-    private List<String> addBack(Installation installation, List<Peer> left) {
-        var first = nodes.usable().getFirst();
-        var host = first.shell().host();
+    private Remedy addBack(Installation installation, List<Peer> left) {
+        EtcdNode first = nodes.usable().getFirst();
+        HostSpec host = first.shell().host();
         if (first.runsApi()) {
-            return List.of(
-                    ExternalNode.on(
-                            host,
-                            "kubectl --kubeconfig /etc/kubernetes/admin.conf delete node "
-                                    + left.stream()
-                                            .map(Peer::member)
-                                            .collect(Collectors.joining(" "))),
-                    ExternalNode.on(
-                                    host,
-                                    "sh -c 'kubeadm token create --print-join-command"
-                                            + " --certificate-key $(kubeadm init phase upload-certs"
-                                            + " --upload-certs | tail -n 1)'")
-                            + "; run the printed command on one new node at a time");
+            return ExternalNode.on(
+                            host, "kubectl --kubeconfig /etc/kubernetes/admin.conf delete node")
+                    .withAll(left.stream().map(Peer::member).toList())
+                    .then(
+                            Remedy.shell(
+                                            "sudo sh -c 'kubeadm token create --print-join-command"
+                                                    + " --certificate-key $(kubeadm init phase"
+                                                    + " upload-certs --upload-certs | tail -n 1)'")
+                                    .comment(
+                                            "on node %s; run the printed command on one new node at a time"
+                                                    .formatted(host.name())));
         }
         if (installation == Installation.KUBESPRAY) {
-            return List.of(
-                    "ansible-playbook -i INVENTORY cluster.yml --limit=etcd,kube_control_plane -e"
-                        + " ignore_assert_errors=yes -e etcd_retries=10  # in Kubespray, once the"
-                        + " new nodes are in the inventory and have no etcd data");
+            return Remedy.shell(
+                            "ansible-playbook -i INVENTORY cluster.yml"
+                                + " --limit=etcd,kube_control_plane -e ignore_assert_errors=yes -e"
+                                + " etcd_retries=10")
+                    .comment(
+                            "in Kubespray, once the new nodes are in the inventory and have no etcd"
+                                    + " data");
         }
+        return left.stream().map(this::addAsLearner).collect(Remedy.inOrder());
+    }
 
-        return left.stream()
-                .map(node ->
-                        "quorate etcdctl -c %s -- member add %s --learner --peer-urls=%s  # then enable and start etcd on %2$s with an empty data directory and the printed settings\nquorate etcdctl -c %1$s -- member promote ID  # with the printed ID, once %2$s runs"
-                                .formatted(nodes.cluster().name(), node.member(), node.peerUrl()))
-                .flatMap(String::lines)
-                .toList();
+    private Remedy addAsLearner(Peer node) {
+        Remedy member = Subcommand.ETCDCTL.on(nodes.cluster().name()).with("--", "member");
+        Remedy add =
+                member.with("add", node.member(), "--learner", "--peer-urls=" + node.peerUrl())
+                        .comment(
+                                "then enable and start etcd on %s with an empty data directory and the printed settings"
+                                        .formatted(node.member()));
+        return add.then(
+                member.with("promote", "ID")
+                        .comment("with the printed ID, once %s runs".formatted(node.member())));
     }
 }

@@ -3,6 +3,8 @@ package dev.quorate.restore.plan;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.SignatureStatus;
@@ -23,8 +25,9 @@ record BackupFilter(RestorableCatalog catalog) {
                     .error(
                             "no backups of cluster %s found in the backup store"
                                     .formatted(catalog.backups().cluster()),
-                            "specify another backup store with --store file:///DIR or --store"
-                                    + " s3://BUCKET/PREFIX")
+                            Remedy.check(
+                                    "specify another backup store with --store file:///DIR or"
+                                            + " --store s3://BUCKET/PREFIX"))
                     .as(Failure.TARGET_UNREACHABLE);
         }
         if (newest(catalog::usable).isEmpty()) {
@@ -66,10 +69,12 @@ record BackupFilter(RestorableCatalog catalog) {
                 .max(Comparator.comparing(Backup::id));
     }
 
-    private String another() {
+    private Remedy another() {
         return newest(catalog::usable)
-                .map(good -> "restore the newest usable backup with --to-snapshot " + good.id())
-                .orElse("quorate backup list -c " + catalog.backups().cluster());
+                .map(good ->
+                        Remedy.check(
+                                "restore the newest usable backup with --to-snapshot " + good.id()))
+                .orElse(Subcommand.BACKUP_LIST.on(catalog.backups().cluster()));
     }
 
     private OperatorException untrusted(Backup backup) {
@@ -100,14 +105,21 @@ record BackupFilter(RestorableCatalog catalog) {
             return ErrorCode.NO_USABLE_BACKUP.error(
                     "cluster %s has no usable backup of its own, and imported backups are never selected automatically"
                             .formatted(catalog.backups().cluster()),
-                    "restore the newest imported backup with --to-snapshot " + imported.get().id());
+                    Remedy.check(
+                            "restore the newest imported backup with --to-snapshot "
+                                    + imported.get().id()));
         }
         return ErrorCode.NO_USABLE_BACKUP.error(
                 "cluster %2$s has no usable backup: found %1$s, all corrupt or suspect"
                         .formatted(
                                 Text.count(catalog.backups().backups().size(), "backup"),
                                 catalog.backups().cluster()),
-                "quorate backup verify --all -c %s\nto restore a suspect backup anyway, use --to-snapshot ID"
-                        .formatted(catalog.backups().cluster()));
+                Subcommand.BACKUP_VERIFY
+                        .on(catalog.backups().cluster())
+                        .with("--all")
+                        .then(
+                                Remedy.check(
+                                        "to restore a suspect backup anyway, use --to-snapshot"
+                                                + " ID")));
     }
 }

@@ -49,13 +49,12 @@ final class ChainWarnings {
         var alarming = catalog.log().problems();
         if (!alarming.isEmpty()) {
             warnings.add(
-                    "%s unusable. For details, run: quorate backup window -c %s"
+                    "%s unusable. For details, run `quorate backup window` on this store."
                             .formatted(
                                     Text.count(
                                             alarming.size(),
                                             "archive object is",
-                                            "archive objects are"),
-                                    catalog.backups().cluster()));
+                                            "archive objects are")));
         }
         return warnings;
     }

@@ -3,6 +3,7 @@ package dev.quorate.restore.plan;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -128,7 +129,8 @@ public record LogSearch(Reading reading) {
                                         .map(object -> object.key() + " " + object.reason())
                                         .findFirst()
                                         .orElse(segment.key() + " is missing")),
-                "restore the last revision before that segment with --to-revision %s@%d"
-                        .formatted(segment.lineage(), segment.first() - 1));
+                Remedy.check(
+                        "restore the last revision before that segment with --to-revision %s@%s"
+                                .formatted(segment.lineage(), segment.first() - 1)));
     }
 }

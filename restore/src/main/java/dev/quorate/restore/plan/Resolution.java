@@ -3,6 +3,8 @@ package dev.quorate.restore.plan;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 
 import java.util.ArrayList;
@@ -12,8 +14,10 @@ import java.util.Set;
 /// The result of resolving a target: a restore point, or the reason why there is none.
 public sealed interface Resolution {
     /// The remedy that overrides a mismatch between the archive and a snapshot.
-    String ALLOW_MISMATCH =
-            "run the same command with --allow-mismatch  # accepts that some values may be wrong";
+    Remedy ALLOW_MISMATCH =
+            Remedy.repeat()
+                    .with("--allow-mismatch")
+                    .comment("accepts that some values may be wrong");
 
     record Chosen(RestorePoint point) implements Resolution {}
 
@@ -42,7 +46,7 @@ public sealed interface Resolution {
             var unread = catalog.unread();
             if (unread.any() && CAUSED_BY_ABSENCE.contains(code)) {
                 return unread.error("the readable objects do not reach the target")
-                        .withRemedy(unread.remedy() + "\n" + remedy());
+                        .withRemedy(unread.remedy().then(remedy()));
             }
             int waiting = catalog.pendingSegments();
             return code.error(
@@ -57,32 +61,42 @@ public sealed interface Resolution {
                                                             "archive segments have")),
                             waiting == 0
                                     ? remedy()
-                                    : "quorate daemon run  # uploads the pending segments; then"
-                                            + " retry\n"
-                                            + remedy())
+                                    : Subcommand.DAEMON_RUN
+                                            .run()
+                                            .comment("uploads the pending segments; then retry")
+                                            .then(remedy()))
                     .as(failure);
         }
 
-        private String remedy() {
+        private Remedy remedy() {
             var several = catalog.lineages().size() > 1;
             var nearest = new ArrayList<String>();
             before.ifPresent(point -> nearest.add(point.asOption(several)));
             after.ifPresent(point -> nearest.add(point.asOption(several)));
             if (code == ErrorCode.TIME_AMBIGUOUS) {
-                return "for the earliest candidate, use %s\nfor the latest, which may have changes from after that time, use %s\nquorate backup log -c %s --from-revision %d --to-revision %d  # shows the changes and their recorded times"
-                        .formatted(
-                                nearest.getFirst(),
-                                nearest.getLast(),
-                                catalog.backups().cluster(),
-                                before.orElseThrow().revision(),
-                                after.orElseThrow().revision());
+                return Remedy.check("for the earliest candidate, use " + nearest.getFirst())
+                        .then(
+                                Remedy.check(
+                                        "for the latest, which may have changes from after that"
+                                                + " time, use "
+                                                + nearest.getLast()))
+                        .then(
+                                Subcommand.BACKUP_LOG
+                                        .on(catalog.backups().cluster())
+                                        .with(
+                                                "--from-revision",
+                                                before.orElseThrow().revision(),
+                                                "--to-revision",
+                                                after.orElseThrow().revision())
+                                        .comment("shows the changes and their recorded times"));
             }
             var remedy =
                     nearest.isEmpty()
-                            ? "quorate backup window -c " + catalog.backups().cluster()
-                            : "restore the nearest available point with "
-                                    + String.join(" or ", nearest);
-            return code == ErrorCode.ARCHIVE_MISMATCH ? remedy + "\n" + ALLOW_MISMATCH : remedy;
+                            ? Subcommand.BACKUP_WINDOW.on(catalog.backups().cluster())
+                            : Remedy.check(
+                                    "restore the nearest available point with "
+                                            + String.join(" or ", nearest));
+            return code == ErrorCode.ARCHIVE_MISMATCH ? remedy.then(ALLOW_MISMATCH) : remedy;
         }
     }
 

@@ -2,13 +2,14 @@ package dev.quorate.restore.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
+import dev.quorate.KeyText;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.HistoryFindings;
-import dev.quorate.KeyText;
 import dev.quorate.backup.log.LogCatalog.Unusable;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.restore.plan.DeleteSearch.Deletion;
@@ -117,7 +118,7 @@ public record RestorePointResolver(
         return ErrorCode.SEGMENTS_MISSING.error(
                 "the archive no longer leads from backup %s to revision %d"
                         .formatted(baseId, revision),
-                "quorate backup window -c " + catalog.backups().cluster());
+                Subcommand.BACKUP_WINDOW.on(catalog.backups().cluster()));
     }
 
     /// Refuses if newer data is missing, so that deleting objects cannot make an older point pass

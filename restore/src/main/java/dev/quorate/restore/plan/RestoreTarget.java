@@ -1,7 +1,7 @@
 package dev.quorate.restore.plan;
 
-import dev.quorate.backup.format.LineageId;
 import dev.quorate.KeyText;
+import dev.quorate.backup.format.LineageId;
 
 import java.nio.file.Path;
 import java.time.Instant;

@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCursor;
 import dev.quorate.backup.snapshot.mvcc.Event;
@@ -101,8 +102,9 @@ public final class EventSpool implements EventSource, AutoCloseable {
                                         .findFirst()
                                         .orElse("segments are missing")),
                 "No data was restored.",
-                "restore the last readable revision with --to-revision %s@%d"
-                        .formatted(lineage, cursor.revision()));
+                Remedy.check(
+                        "restore the last readable revision with --to-revision %s@%s"
+                                .formatted(lineage, cursor.revision())));
     }
 
     /// Returns the keyspace digest that the archiver recorded after the last change.

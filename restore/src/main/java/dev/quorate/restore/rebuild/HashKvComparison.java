@@ -2,6 +2,8 @@ package dev.quorate.restore.rebuild;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.mvcc.HashKv;
@@ -64,10 +66,12 @@ record HashKvComparison(Optional<HashKvSample> match, Optional<Mismatch> mismatc
                                         Integer.toUnsignedLong(other.sample().hash())),
                         "No data was restored.",
                         match.map(same ->
-                                        "restore the last verified revision with --to-revision %s@%d"
-                                                .formatted(base.lineage(), same.revision()))
+                                        Remedy.check(
+                                                "restore the last verified revision with --to-revision %s@%s"
+                                                        .formatted(
+                                                                base.lineage(), same.revision())))
                                 .orElse(
-                                        "choose a later backup:\nquorate backup list -c "
-                                                + base.cluster())));
+                                        Remedy.check("choose a later backup:")
+                                                .then(Subcommand.BACKUP_LIST.on(base.cluster())))));
     }
 }

@@ -4,6 +4,8 @@ import dev.quorate.BackgroundTask;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
@@ -58,7 +60,9 @@ public record RebuiltSnapshot(
                                     inputs.chain().base().id(),
                                     impossible.getMessage()),
                     "No data was restored.",
-                    "quorate backup verify --all -c " + inputs.chain().base().manifest().cluster(),
+                    Subcommand.BACKUP_VERIFY
+                            .on(inputs.chain().base().manifest().cluster())
+                            .with("--all"),
                     impossible);
         }
     }
@@ -72,7 +76,8 @@ public record RebuiltSnapshot(
                     "the data built from backup %s differs from the digest that was recorded for revision %d"
                             .formatted(chain.base().id(), chain.revision()),
                     "No data was restored.",
-                    "restore the backup alone with --to-snapshot " + chain.base().id());
+                    Remedy.check(
+                            "restore the backup alone with --to-snapshot " + chain.base().id()));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.restore.rebuild;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
@@ -97,10 +98,10 @@ record StagedChanges(
 
     private static OperatorException otherHistory(RestoreChain chain, RestoreSource source) {
         var base = chain.base().manifest();
-        var remedy = "restore the backup alone with --to-snapshot " + base.id();
+        var remedy = Remedy.check("restore the backup alone with --to-snapshot " + base.id());
         if (!source.catalog().mismatchAllowed()
                 && source.without(chain.base()).fallbackFor(chain).isPresent()) {
-            remedy += "\n" + Resolution.ALLOW_MISMATCH;
+            remedy = remedy.then(Resolution.ALLOW_MISMATCH);
         }
         return ErrorCode.ARCHIVE_MISMATCH.error(
                 "backup %s and the archive have different data at revision %d"

@@ -3,6 +3,7 @@ package dev.quorate.restore.rescue;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.snapshot.SnapshotReport;
@@ -116,14 +117,14 @@ public final class Rescue {
     static OperatorException invalid(Corruption finding) {
         return ErrorCode.NOTHING_RESCUED.error(
                 "the rescued data is not a valid database: " + finding.detail(),
-                "run the same command with the data directories of other members");
+                Remedy.check("run the same command with the data directories of other members"));
     }
 
     /// Explains a fault in a mapped file, and rethrows any other error.
     public static OperatorException unreadable(InternalError fault) {
         return ErrorCode.IO_ERROR.error(
                 "cannot read a data directory: the disk has failed, or a file was truncated",
-                "stop etcd, copy the directory with ddrescue or cp, and use the copy",
+                Remedy.check("stop etcd, copy the directory with ddrescue or cp, and use the copy"),
                 FileBytes.truncated(fault));
     }
 

@@ -3,8 +3,8 @@ package dev.quorate.restore.rescue;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
-import dev.quorate.Text;
 import dev.quorate.KeyText;
+import dev.quorate.Text;
 import dev.quorate.backup.kubernetes.ObjectKey;
 
 import java.util.ArrayList;

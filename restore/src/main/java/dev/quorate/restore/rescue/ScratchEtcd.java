@@ -3,6 +3,7 @@ package dev.quorate.restore.rescue;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
@@ -149,7 +150,9 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
                                     reason,
                                     Text.printable(FailureClassifier.classify(lines).evidence()))
                             .strip(),
-                    "check the free memory and disk space, then run the same command again");
+                    Remedy.check(
+                            "check the free memory and disk space, then run the same command"
+                                    + " again"));
         }
     }
 }

@@ -2,8 +2,9 @@ package dev.quorate.restore.statefulset;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
-import dev.quorate.Text;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.kubernetes.KubeClient.Response;
@@ -35,8 +36,10 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
                     "the kubeconfig has several contexts, and the spec does not say which one has"
                             + " StatefulSet "
                             + spec.label(),
-                    "kubectl config get-contexts  # set external.statefulSet.context in the spec to"
-                            + " one of them, and register the spec again");
+                    Remedy.shell("kubectl config get-contexts")
+                            .comment(
+                                    "set external.statefulSet.context in the spec to one of them,"
+                                            + " and register the spec again"));
         }
         return new StatefulSetApi(spec, new KubeClient(config, timeout));
     }
@@ -54,8 +57,8 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
                         spec.namespace());
     }
 
-    String kubectl(String arguments) {
-        return kubectl(spec) + " " + arguments;
+    Remedy kubectl(String arguments) {
+        return Remedy.shell("%s %s".formatted(kubectl(spec), arguments));
     }
 
     static String name(JsonNode object) {
@@ -116,14 +119,15 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
                     "cannot use StatefulSet %s: %s"
                             .formatted(spec.label(), Text.printable(response.message())),
                     response.status() == 403
-                            ? "grant this right, as the chart's value rbac.restoreStatefulSet does,"
-                                    + " then run the same command again"
-                            : "run the same command again");
+                            ? Remedy.check(
+                                    "grant this right, as the chart's value rbac.restoreStatefulSet"
+                                            + " does, then run the same command again")
+                            : Remedy.check("run the same command again"));
         }
         return response.body();
     }
 
-    OperatorException refusal(String reason, String remedy) {
+    OperatorException refusal(String reason, Remedy remedy) {
         return ErrorCode.STATEFULSET_INVALID.error(
                 "cannot restore StatefulSet %s in place: %s"
                         .formatted(spec.label(), Text.printable(reason)),

@@ -1,5 +1,6 @@
 package dev.quorate.restore.statefulset;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
@@ -94,8 +95,9 @@ record StatefulSetMembers(
                 throw api.refusal(
                         "etcd does not respond, and claim %s may belong to a member that would later start with its old data"
                                 .formatted(next),
-                        "scale the StatefulSet to the number of members, or delete that claim if"
-                                + " its member was removed");
+                        Remedy.check(
+                                "scale the StatefulSet to the number of members, or delete that"
+                                        + " claim if its member was removed"));
             }
             var peers =
                     Stream.concat(lists.stream(), Stream.of(own))
@@ -154,9 +156,10 @@ record StatefulSetMembers(
                             .formatted(
                                     owner.path("kind").asString(""),
                                     owner.path("name").asString("")),
-                    "stop that operator, and keep a copy of the owner reference to put it back"
-                            + " afterward\n"
-                            + removal(api, "/metadata/ownerReferences"));
+                    Remedy.check(
+                                    "stop that operator, and keep a copy of the owner reference to"
+                                            + " put it back afterward")
+                            .then(removal(api, "/metadata/ownerReferences")));
         }
         if (pod.set()
                 .at("/spec/persistentVolumeClaimRetentionPolicy/whenScaled")
@@ -211,12 +214,12 @@ record StatefulSetMembers(
                         "it has podManagementPolicy: OrderedReady and a %s that may need quorum, so only its first pod would start again"
                                 .formatted(kind),
                         removal(api, "/spec/template/spec/containers/%d/%s".formatted(index, kind))
-                                + "  # add the probe again after the restore");
+                                .comment("add the probe again after the restore"));
             }
         }
     }
 
-    private static String removal(StatefulSetApi api, String path) {
+    private static Remedy removal(StatefulSetApi api, String path) {
         return api.kubectl(
                 "patch statefulset %s --type json -p '[{\"op\":\"remove\",\"path\":\"%s\"}]'"
                         .formatted(api.spec().name(), path));
@@ -232,8 +235,10 @@ record StatefulSetMembers(
                 throw api.refusal(
                         "claim %s is missing or being deleted".formatted(mount.claim()),
                         replicas == 0
-                                ? "create an empty claim with that name, like the"
-                                        + " volumeClaimTemplate, then run the same command again"
+                                ? Remedy.check(
+                                        "create an empty claim with that name, like the"
+                                                + " volumeClaimTemplate, then run the same command"
+                                                + " again")
                                 : api.kubectl(
                                         "delete pod %s  # the new pod gets an empty claim"
                                                 .formatted(pod.name())));

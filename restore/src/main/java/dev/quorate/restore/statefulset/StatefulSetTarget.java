@@ -8,6 +8,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedTarget;
@@ -192,8 +193,9 @@ public final class StatefulSetTarget implements DataTarget {
                             .formatted(
                                     data,
                                     lost.getFirst().walDir().orElse(data.resolve("member/wal"))),
-                    "set external.statefulSet.dataDir and walDir in the spec to the directories"
-                            + " that etcd uses");
+                    Remedy.check(
+                            "set external.statefulSet.dataDir and walDir in the spec to the"
+                                    + " directories that etcd uses"));
         }
         var request = new Intent.Restore(incarnation, set.placements());
         return new Layout(

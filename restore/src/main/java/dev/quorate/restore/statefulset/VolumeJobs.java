@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.Waiting;
 import dev.quorate.io.DiskReserve;
@@ -65,8 +66,9 @@ final class VolumeJobs {
                         .orElseThrow(() ->
                                 api.refusal(
                                         "the spec names no image to run on the volumes",
-                                        "set external.statefulSet.image in the spec to a Quorate"
-                                                + " image that the nodes can pull"));
+                                        Remedy.check(
+                                                "set external.statefulSet.image in the spec to a"
+                                                    + " Quorate image that the nodes can pull")));
         try (var in = Objects.requireNonNull(VolumeJobs.class.getResourceAsStream("volume.sh"))) {
             this.script = HostScript.of(new String(in.readAllBytes(), UTF_8));
         }
@@ -243,9 +245,10 @@ final class VolumeJobs {
                     api.kubectl(
                                     "get job %s --show-managed-fields -o yaml  # names its creator\n"
                                             .formatted(name))
-                            + api.kubectl(
-                                    "delete job %s  # unless another restore is running"
-                                            .formatted(name)));
+                            .then(
+                                    api.kubectl(
+                                            "delete job %s  # unless another restore is running"
+                                                    .formatted(name))));
         }
         return found;
     }

@@ -3,6 +3,8 @@ package dev.quorate.restore.systemd;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.spec.HostSpec;
@@ -29,8 +31,9 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
         if (unit.get("LoadState").equals("not-found")) {
             throw ErrorCode.NODE_EMPTY.error(
                     "node %s has no unit %s".formatted(host.name(), name),
-                    "install etcd on %s as before, without starting it, or correct external.systemd.unit in the spec"
-                            .formatted(host.name()));
+                    Remedy.check(
+                            "install etcd on %s as before, without starting it, or correct external.systemd.unit in the spec"
+                                    .formatted(host.name())));
         }
         if (unit.get("NeedDaemonReload").equals("yes")) {
             throw ErrorCode.CONFLICT
@@ -88,10 +91,11 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
         return ErrorCode.UNIT_UNSUPPORTED.error(
                 "cannot restore %s on node %s in place: %s"
                         .formatted(unit, shell.host().name(), Text.printable(reason)),
-                "%s\nquorate dr runbook -c %s  # shows the manual procedure"
-                        .formatted(
-                                ExternalNode.on(shell.host(), "systemctl cat " + unit),
-                                shell.cluster()));
+                ExternalNode.on(shell.host(), "systemctl cat " + unit)
+                        .then(
+                                Subcommand.DR_RUNBOOK
+                                        .on(shell.cluster())
+                                        .comment("shows the manual procedure")));
     }
 
     /// Returns the command that starts a unit which a restore has left blocked.
@@ -111,7 +115,7 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
     }
 
     @Override
-    public String logCommand(String component) {
+    public Remedy logCommand(String component) {
         return ExternalNode.on(shell.host(), "journalctl -u %s -n 50".formatted(etcd));
     }
 }

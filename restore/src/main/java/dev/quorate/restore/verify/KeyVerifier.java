@@ -1,7 +1,7 @@
 package dev.quorate.restore.verify;
 
-import dev.quorate.ThreadFailure;
 import dev.quorate.KeyText;
+import dev.quorate.ThreadFailure;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;

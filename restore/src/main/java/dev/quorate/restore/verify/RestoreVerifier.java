@@ -3,6 +3,8 @@ package dev.quorate.restore.verify;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
@@ -129,7 +131,7 @@ public record RestoreVerifier(
         return ErrorCode.ETCD_TIMEOUT.error(
                 problem,
                 "The restored cluster is running but not verified.",
-                "run the same command again to resume verification",
+                Remedy.check("run the same command again to resume verification"),
                 cause);
     }
 
@@ -217,8 +219,9 @@ public record RestoreVerifier(
                                     cluster.name(),
                                     first.revision()),
                     "The restored cluster is running but not verified.",
-                    "quorate cluster status %s  # clients may have written data; check before you destroy it"
-                            .formatted(cluster.name()));
+                    Subcommand.CLUSTER_STATUS
+                            .on(cluster.name())
+                            .comment("clients may have written data; check before you destroy it"));
         }
     }
 
@@ -279,8 +282,9 @@ public record RestoreVerifier(
                     "restored cluster %s does not match the backup: %s"
                             .formatted(cluster.name(), otherwise),
                     "The backup is unchanged. Do not let clients use the restored cluster.",
-                    "quorate cluster destroy %s  # then restore another backup"
-                            .formatted(cluster.name()));
+                    Subcommand.CLUSTER_DESTROY
+                            .on(cluster.name())
+                            .comment("then restore another backup"));
         }
     }
 }

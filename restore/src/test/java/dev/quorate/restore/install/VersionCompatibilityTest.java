@@ -27,6 +27,6 @@ class VersionCompatibilityTest {
     void refusesDowngradeOrSkippedMinorVersion(String taken, String target) {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> VersionCompatibility.check(etcd(taken), etcd(target)))
-                .satisfies(refusal -> assertThat(refusal.remedy()).contains(taken));
+                .satisfies(refusal -> assertThat(refusal.remedy().text()).contains(taken));
     }
 }

@@ -93,7 +93,7 @@ class FileReviewTest {
                 .isInstanceOfSatisfying(
                         OperatorException.class,
                         refused ->
-                                assertThat(refused.remedy())
+                                assertThat(refused.remedy().text())
                                         .contains("--files-at " + CLEAN)
                                         .endsWith(
                                                 "with --accept-file '/etc/cron.d/a b' --accept-file"

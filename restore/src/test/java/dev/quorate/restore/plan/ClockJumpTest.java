@@ -115,7 +115,8 @@ class ClockJumpTest {
             var refusal = ((Resolution.Unreachable) resolver.resolve(target)).exception();
 
             assertThat(refusal.code()).isEqualTo(ErrorCode.TIME_AMBIGUOUS);
-            assertThat(refusal.remedy()).contains("use --to-revision 28", "use --to-revision 55");
+            assertThat(refusal.remedy().text())
+                    .contains("use --to-revision 28", "use --to-revision 55");
         }
     }
 

@@ -191,7 +191,7 @@ class RestorePointResolverTest {
                 refusal(among(ours(), good, bad), new RestoreTarget.Snapshot(bad.id().toString()));
 
         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
-        assertThat(refusal.remedy()).contains(good.id().toString());
+        assertThat(refusal.remedy().text()).contains(good.id().toString());
     }
 
     /// Anyone with write access to the backup store can plant an object.
@@ -222,7 +222,7 @@ class RestorePointResolverTest {
 
             assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
             assertThat(refusal.problem()).endsWith(name + " is signed by another key");
-            assertThat(refusal.remedy()).contains("--to-revision 100");
+            assertThat(refusal.remedy().text()).contains("--to-revision 100");
         }
         assertThat(refusal(among, new RestoreTarget.Revision(101)).failure())
                 .isEqualTo(Failure.TARGET_UNREACHABLE);
@@ -243,7 +243,7 @@ class RestorePointResolverTest {
 
         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
         assertThat(refusal.problem()).contains(newest.id().toString(), "rolled back");
-        assertThat(refusal.remedy()).contains("--to-revision 100");
+        assertThat(refusal.remedy().text()).contains("--to-revision 100");
         assertThat(without.warnings())
                 .anySatisfy(text ->
                         assertThat(text)
@@ -275,7 +275,7 @@ class RestorePointResolverTest {
                 refusal(among(ours(), backup(1, by(OURS)), newest), new RestoreTarget.Latest());
 
         assertThat(refusal.problem()).contains("backup %s is missing".formatted(newest.id()));
-        assertThat(refusal.remedy()).contains("--to-revision 100");
+        assertThat(refusal.remedy().text()).contains("--to-revision 100");
     }
 
     private static HighWatermark archived(LineageId lineage, long revision) {
@@ -325,7 +325,7 @@ class RestorePointResolverTest {
                         among(ours(), HighWatermark.NONE, 2, backup),
                         new RestoreTarget.Revision(backup.manifest().revision() + 1));
         assertThat(beyond.problem()).contains("2 archive segments");
-        assertThat(beyond.remedy()).contains("quorate daemon run", "--to-revision");
+        assertThat(beyond.remedy().text()).contains("quorate daemon run", "--to-revision");
     }
 
     private static Backup suspect(int hour) {
@@ -384,7 +384,7 @@ class RestorePointResolverTest {
         assertThat(refusal.problem())
                 .contains("an untrusted key")
                 .doesNotContain(FOREIGN.verifyingKey().fingerprint());
-        assertThat(refusal.remedy()).doesNotContain(FOREIGN.verifyingKey().fingerprint());
+        assertThat(refusal.remedy().text()).doesNotContain(FOREIGN.verifyingKey().fingerprint());
     }
 
     @Test
@@ -430,9 +430,9 @@ class RestorePointResolverTest {
             var planted = backup(2, signing);
             var target = new RestoreTarget.Snapshot(planted.id().toString());
 
-            assertThat(refusal(among(ours(), good, planted), target).remedy())
+            assertThat(refusal(among(ours(), good, planted), target).remedy().text())
                     .endsWith("--to-snapshot " + good.id());
-            assertThat(refusal(among(ours(), planted), target).remedy())
+            assertThat(refusal(among(ours(), planted), target).remedy().text())
                     .isEqualTo("quorate backup list -c dev");
         }
     }

@@ -104,7 +104,7 @@ class TargetResolutionTest {
         assertThat(refusal.failure().exitCode()).isEqualTo(13);
         assertThat(refusal.problem())
                 .contains("archived up to revision 40", "only up to revision 20");
-        assertThat(refusal.remedy()).contains("--to-revision 20");
+        assertThat(refusal.remedy().text()).contains("--to-revision 20");
     }
 
     @Test
@@ -127,7 +127,7 @@ class TargetResolutionTest {
         var refusal = ((Unreachable) resolver.resolve(new RestoreTarget.Latest())).exception();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.OBJECT_UNREADABLE);
-        assertThat(refusal.remedy()).contains("--to-revision 50");
+        assertThat(refusal.remedy().text()).contains("--to-revision 50");
     }
 
     /// The fetch may find another chain.
@@ -217,7 +217,7 @@ class TargetResolutionTest {
         assertThat(refused.before().orElseThrow().revision()).isEqualTo(20);
         assertThat(refused.after().orElseThrow().revision()).isEqualTo(35);
         assertThat(refused.exception().failure()).isEqualTo(Failure.TARGET_UNREACHABLE);
-        assertThat(refused.exception().remedy())
+        assertThat(refused.exception().remedy().text())
                 .contains("--to-revision 20 (2026-01-01T12:03:20Z)", "--to-revision 35");
     }
 
@@ -433,7 +433,7 @@ class TargetResolutionTest {
 
         var between = unreachable(at(TestRepository.received(62)));
 
-        assertThat(between.exception().remedy())
+        assertThat(between.exception().remedy().text())
                 .contains(
                         "--to-revision " + TestRepository.LINEAGE + "@60 (",
                         "--to-revision " + OTHER + "@65 (");
@@ -522,7 +522,7 @@ class TargetResolutionTest {
                 .isThrownBy(() -> chosen(at(TestRepository.received(33))))
                 .satisfies(damaged -> assertThat(damaged.failure()).isEqualTo(Failure.MISMATCH))
                 .satisfies(damaged ->
-                        assertThat(damaged.remedy())
+                        assertThat(damaged.remedy().text())
                                 .contains("--to-revision " + TestRepository.LINEAGE + "@30"))
                 .withMessageContaining("revision 31");
     }

@@ -81,7 +81,7 @@ class EventSpoolTest {
                                     root.resolve("spool"), cursor, TestRepository.LINEAGE, 31))
                     .satisfies(refusal -> {
                         assertThat(refusal.failure()).isEqualTo(Failure.MISMATCH);
-                        assertThat(refusal.remedy())
+                        assertThat(refusal.remedy().text())
                                 .endsWith("--to-revision " + TestRepository.LINEAGE + "@30");
                     });
         }

@@ -2,7 +2,6 @@ package dev.quorate.restore.rebuild;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.mvcc.HashKv;
@@ -66,7 +65,7 @@ class HashKvComparisonTest {
         assertThat(comparison.refusal(base()))
                 .hasValueSatisfying(refusal -> {
                     assertThat(refusal.problem()).contains("at revision 600");
-                    assertThat(refusal.remedy())
+                    assertThat(refusal.remedy().text())
                             .endsWith("--to-revision " + TestRepository.LINEAGE + "@400");
                 });
     }
@@ -74,7 +73,7 @@ class HashKvComparisonTest {
     @Test
     void suggestsAnotherBackupWhenNoSampleMatches() throws Exception {
         assertThat(of(other(1, 400), other(2, 500)).refusal(base()))
-                .map(OperatorException::remedy)
+                .map(each -> each.remedy().text())
                 .hasValueSatisfying(remedy -> assertThat(remedy).contains("quorate backup list"));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.ChangeLog;
@@ -146,7 +147,7 @@ class StagedChangesTest {
                 .isThrownBy(() ->
                         StagedInputs.fetch(archive(), chosen, shelf.scratch(), listener()).close())
                 .satisfies(refusal ->
-                        assertThat(refusal.remedy())
+                        assertThat(refusal.remedy().text())
                                 .endsWith("--to-revision " + TestRepository.LINEAGE + "@499"));
     }
 
@@ -156,7 +157,8 @@ class StagedChangesTest {
                     @Override
                     public InputStream open(ObjectKey key, long offset) throws IOException {
                         if (key.text().contains(object)) {
-                            throw ErrorCode.OBJECT_IN_COLD_STORAGE.error("cold", "thaw it");
+                            throw ErrorCode.OBJECT_IN_COLD_STORAGE.error(
+                                    "cold", Remedy.check("thaw it"));
                         }
                         return super.open(key, offset);
                     }
@@ -221,7 +223,7 @@ class StagedChangesTest {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> fetch(archive, 900))
                 .satisfies(refusal ->
-                        assertThat(refusal.remedy())
+                        assertThat(refusal.remedy().text())
                                 .endsWith("--to-revision " + TestRepository.LINEAGE + "@499"));
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.Failure;
+import dev.quorate.Remedy;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.Data;
@@ -123,7 +124,7 @@ final class Machine implements TestHostAccess {
                                 .error(
                                         "there is no data on " + host.name(),
                                         "etcd was not started.",
-                                        "inspect the host")
+                                        Remedy.check("inspect the host"))
                                 .as(Failure.REFUSED);
                     }
                     if (!running) {

@@ -2,6 +2,7 @@ package dev.quorate.restore.simulation;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.simulation.Killed;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -164,7 +165,7 @@ final class SimulatedProcess implements HeldLock {
                 .error(
                         "the backup store does not respond",
                         "The result of the request is unknown.",
-                        "run the same command again")
+                        Remedy.check("run the same command again"))
                 .as(Failure.STORE_UNREACHABLE);
     }
 

@@ -2,8 +2,8 @@ package dev.quorate.restore.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.KeyText;
+import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;

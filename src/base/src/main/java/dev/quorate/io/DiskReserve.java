@@ -2,6 +2,7 @@ package dev.quorate.io;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 
 import java.io.File;
@@ -84,7 +85,7 @@ public final class DiskReserve {
     /// Refuses unless `bytes` fit on a member's disk, of which only the free space is known.
     ///
     /// @param freeBytes negative if it is unknown
-    public static void requireOnHost(String place, long freeBytes, long bytes, String remedy) {
+    public static void requireOnHost(String place, long freeBytes, long bytes, Remedy remedy) {
         long reserve = unlessSuspended(BYTES_MIN);
         if (freeBytes >= 0 && freeBytes - reserve < bytes) {
             throw notEnoughSpace(place, freeBytes, bytes, reserve, remedy);
@@ -186,19 +187,20 @@ public final class DiskReserve {
         return file;
     }
 
-    private static String remedy(Path directory) {
+    private static Remedy remedy(Path directory) {
         for (var root = directory; root != null; root = root.getParent()) {
             var setting = SETTINGS.get(root);
             if (setting != null) {
-                return "free up space for %s, or move to another disk with %s"
-                        .formatted(directory, setting);
+                return Remedy.check(
+                        "free up space for %s, or move to another disk with %s"
+                                .formatted(directory, setting));
             }
         }
-        return "free up space for " + directory;
+        return Remedy.check("free up space for " + directory);
     }
 
     private static OperatorException notEnoughSpace(
-            String place, long free, long bytes, long reserve, String remedy) {
+            String place, long free, long bytes, long reserve, Remedy remedy) {
         var problem = "not enough space in %s: %s free".formatted(place, Text.size(free));
         if (bytes > 0) {
             problem += ", %s required".formatted(Text.size(bytes));

@@ -4,6 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 
 import java.io.IOException;
@@ -48,7 +49,7 @@ public final class FileLock implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw ErrorCode.INTERRUPTED.error(
                     "interrupted while waiting for the lock " + file,
-                    "run the same command again",
+                    Remedy.check("run the same command again"),
                     interrupted);
         }
     }
@@ -93,7 +94,8 @@ public final class FileLock implements AutoCloseable {
         throw ErrorCode.BUSY.error(
                 "cannot lock %s: another process has held the lock for more than %s"
                         .formatted(file, Text.duration(timeout)),
-                "fuser -v '%s'  # shows that process; let it finish, or stop it".formatted(file));
+                Remedy.shell("fuser -v '%s'".formatted(file))
+                        .comment("shows that process; let it finish, or stop it"));
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +31,7 @@ class DiskReserveTest {
         var refusal = DiskReserve.refusal(directory.resolve("a/b"), Long.MAX_VALUE).orElseThrow();
 
         assertThat(refusal.problem()).contains(directory + "/a/b");
-        assertThat(refusal.remedy()).endsWith("INNER");
+        assertThat(refusal.remedy().text()).endsWith("INNER");
         assertThat(refusal.details()).doesNotContainKey(DiskReserve.DETAIL);
     }
 
@@ -38,7 +39,7 @@ class DiskReserveTest {
     void stagingOnAHostUsesTheReserveOnlyWhileItIsSuspended() {
         IntSupplier stage =
                 () -> {
-                    DiskReserve.requireOnHost("h1", 200 << 20, 100 << 20, "");
+                    DiskReserve.requireOnHost("h1", 200 << 20, 100 << 20, Remedy.NONE);
                     return 0;
                 };
 

@@ -40,7 +40,8 @@ class FileLockTest {
                     .isThrownBy(() -> FileLock.of(file, SHORT))
                     .satisfies(busy -> {
                         assertThat(busy.failure()).isEqualTo(Failure.BUSY);
-                        assertThat(busy.remedy()).startsWith("fuser -v '%s'".formatted(file));
+                        assertThat(busy.remedy().text())
+                                .startsWith("fuser -v '%s'".formatted(file));
                     });
         } finally {
             other.destroyForcibly();

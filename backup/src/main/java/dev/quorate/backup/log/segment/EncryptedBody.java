@@ -5,6 +5,7 @@ import com.github.luben.zstd.ZstdIOException;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.encryption.DecryptionException;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
@@ -28,8 +29,9 @@ public final class EncryptedBody {
                     "cannot decrypt %s without an identity: it is encrypted for %s"
                             .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",
-                    "run the same command with --identity FILE  # the private key of one of these"
-                            + " recipients");
+                    Remedy.repeat()
+                            .with("--identity", "FILE")
+                            .comment("the private key of one of these recipients"));
         }
         try {
             return identities.decrypt(encrypted);
@@ -42,8 +44,9 @@ public final class EncryptedBody {
                     "cannot decrypt %s with the given identities: it is encrypted for %s"
                             .formatted(describe(segment), recipients(segment)),
                     "Nothing was read or written.",
-                    "run the same command with --identity FILE  # the private key of one of these"
-                            + " recipients",
+                    Remedy.repeat()
+                            .with("--identity", "FILE")
+                            .comment("the private key of one of these recipients"),
                     failure);
         }
     }

@@ -2,6 +2,7 @@ package dev.quorate.backup.store.fs;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +32,9 @@ final class DirectoryFailures {
             return failure(
                     ErrorCode.STORE_DENIED,
                     "permission denied: %s".formatted(e.getMessage()),
-                    "chown -R %s %s  # or give this user access in another way"
-                            .formatted(System.getProperty("user.name"), root),
+                    Remedy.shell("chown -R %s %s".formatted(System.getProperty("user.name"), root))
+                            .comment("give this user access in another way")
+                            .asAlternative(),
                     e);
         }
         if (reason.contains("No space left") || reason.contains("quota exceeded")) {
@@ -40,22 +42,24 @@ final class DirectoryFailures {
                     ErrorCode.STORE_FULL,
                     "cannot write to %s: no space left on device, or disk quota exceeded"
                             .formatted(root),
-                    "free up space, or choose another backup store in spec.backup.store or with"
-                            + " --store",
+                    Remedy.check(
+                            "free up space, or choose another backup store in spec.backup.store or"
+                                    + " with --store"),
                     e);
         }
         if (reason.contains("Read-only file system")) {
             return failure(
                     ErrorCode.STORE_DENIED,
                     "cannot write to %s: read-only file system".formatted(root),
-                    "remount it read-write, or choose another backup store in spec.backup.store or"
-                            + " with --store",
+                    Remedy.check(
+                            "remount it read-write, or choose another backup store in"
+                                    + " spec.backup.store or with --store"),
                     e);
         }
         return failure(
                 ErrorCode.STORE_FAILED,
                 "cannot access the backup store %s: %s".formatted(root, describe(e)),
-                "check the disk (dmesg, df), then run the command again",
+                Remedy.check("check the disk (dmesg, df), then run the command again"),
                 e);
     }
 
@@ -77,8 +81,12 @@ final class DirectoryFailures {
         return failure(
                 ErrorCode.STORE_MISSING,
                 "the backup store %s does not exist or is not a directory".formatted(root),
-                "check the path and that its disk is mounted, then run the command again\nmkdir -m 700 -p %s  # to create a new store"
-                        .formatted(root),
+                Remedy.check(
+                                "check the path and that its disk is mounted, then run the command"
+                                        + " again")
+                        .then(
+                                Remedy.shell("mkdir -m 700 -p " + root)
+                                        .comment("to create a new store")),
                 null);
     }
 
@@ -87,8 +95,8 @@ final class DirectoryFailures {
                 ErrorCode.STORE_NOT_MOUNTED,
                 "the backup store %s is no longer the same directory: its disk may have been unmounted"
                         .formatted(root),
-                "findmnt -T %s  # check the mount, mount the disk, then run the command again"
-                        .formatted(root),
+                Remedy.shell("findmnt -T " + root)
+                        .comment("check the mount, mount the disk, then run the command again"),
                 null);
     }
 
@@ -97,8 +105,12 @@ final class DirectoryFailures {
                 ErrorCode.STORE_MISSING,
                 "cannot create the backup store %s: %s does not exist"
                         .formatted(root, root.getParent()),
-                "check the path and that its disk is mounted, then run the command again\nmkdir -m 700 -p %s  # to create a new store"
-                        .formatted(root),
+                Remedy.check(
+                                "check the path and that its disk is mounted, then run the command"
+                                        + " again")
+                        .then(
+                                Remedy.shell("mkdir -m 700 -p " + root)
+                                        .comment("to create a new store")),
                 null);
     }
 
@@ -106,7 +118,7 @@ final class DirectoryFailures {
         return failure(
                 ErrorCode.STORE_FAILED,
                 "%s in the backup store is %s".formatted(path, what),
-                "move it out of the store; only Quorate should write there",
+                Remedy.check("move it out of the store; only Quorate should write there"),
                 null);
     }
 
@@ -115,13 +127,17 @@ final class DirectoryFailures {
                 ErrorCode.STORE_FAILED,
                 "cannot create the hard link %s: operation not permitted; the directory is immutable, or its file system has no hard links, which atomic writes require"
                         .formatted(target),
-                "lsattr -d %s  # shows i if it is immutable\nor choose a directory on another file system, or an s3:// store"
-                        .formatted(target.getParent()),
+                Remedy.shell("lsattr -d " + target.getParent())
+                        .comment("shows i if it is immutable")
+                        .or(
+                                Remedy.check(
+                                        "choose a directory on another file system, or an s3://"
+                                                + " store")),
                 cause);
     }
 
     private static OperatorException failure(
-            ErrorCode code, String problem, String remedy, @Nullable Throwable cause) {
+            ErrorCode code, String problem, Remedy remedy, @Nullable Throwable cause) {
         return code.error(problem, "No object in the backup store was changed.", remedy, cause);
     }
 

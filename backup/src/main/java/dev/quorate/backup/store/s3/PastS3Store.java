@@ -4,6 +4,7 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -89,7 +90,7 @@ public final class PastS3Store implements BackupStore {
             throw ErrorCode.USAGE.error(
                     "cannot read %s as of an earlier time: the bucket is not versioned"
                             .formatted(address),
-                    "run the command without --store-time");
+                    Remedy.check("run the command without --store-time"));
         }
         checked = true;
         var listing = new Listing(prefix);
@@ -150,7 +151,7 @@ public final class PastS3Store implements BackupStore {
                 throw S3Listing.unusable(
                         ErrorCode.STORE_FAILED,
                         "it is truncated but cannot be continued",
-                        "use a server that supports ListObjectVersions");
+                        Remedy.check("use a server that supports ListObjectVersions"));
             }
             keyMarker = page.nextKeyMarker();
             versionMarker = page.nextVersionIdMarker();

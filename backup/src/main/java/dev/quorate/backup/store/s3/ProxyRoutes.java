@@ -1,6 +1,7 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 
 import org.apache.hc.client5.http.auth.AuthScope;
 import org.apache.hc.client5.http.auth.Credentials;
@@ -107,7 +108,8 @@ final class ProxyRoutes extends DefaultRoutePlanner {
         throw ErrorCode.CONFIG_INVALID.error(
                 "%s is not the URL of an HTTP proxy".formatted(variable),
                 "Nothing was read or written.",
-                "set %s to http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, with special characters percent-encoded"
-                        .formatted(variable));
+                Remedy.check(
+                        "set %s to http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, with special characters percent-encoded"
+                                .formatted(variable)));
     }
 }

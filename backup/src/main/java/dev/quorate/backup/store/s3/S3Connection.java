@@ -2,6 +2,7 @@ package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.s3.S3Settings.Setting;
 import dev.quorate.certs.Tls;
@@ -78,8 +79,9 @@ final class S3Connection implements AutoCloseable {
             throw ErrorCode.CONFIG_INVALID.error(
                     "cannot read the AWS profiles: " + e.getMessage(),
                     "Nothing was read or written.",
-                    "correct ~/.aws/config and ~/.aws/credentials, or the files in AWS_CONFIG_FILE"
-                            + " and AWS_SHARED_CREDENTIALS_FILE",
+                    Remedy.check(
+                            "correct ~/.aws/config and ~/.aws/credentials, or the files in"
+                                    + " AWS_CONFIG_FILE and AWS_SHARED_CREDENTIALS_FILE"),
                     e);
         }
     }
@@ -216,7 +218,9 @@ final class S3Connection implements AutoCloseable {
                         ErrorCode.CONFIG_INVALID.error(
                                 "cannot determine the region of %s".formatted(settings.address()),
                                 "Nothing was read or written.",
-                                "set %s or AWS_REGION".formatted(settings.regionOrigin())));
+                                Remedy.check(
+                                        "set %s or AWS_REGION"
+                                                .formatted(settings.regionOrigin()))));
     }
 
     private static Optional<Region> found(AwsRegionProvider provider) {
@@ -254,8 +258,9 @@ final class S3Connection implements AutoCloseable {
         return ErrorCode.CONFIG_INVALID.error(
                 "cannot use the CA file %s: %s".formatted(file.value(), why),
                 "Nothing was read or written.",
-                "set %s to the PEM file of the CA that signed the server's certificate"
-                        .formatted(file.origin()),
+                Remedy.check(
+                        "set %s to the PEM file of the CA that signed the server's certificate"
+                                .formatted(file.origin())),
                 cause);
     }
 }

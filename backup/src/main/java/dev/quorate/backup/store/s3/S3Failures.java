@@ -2,6 +2,8 @@ package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -81,7 +83,8 @@ final class S3Failures {
             return denied(
                     ErrorCode.STORE_LOGIN_FAILED,
                     "no credentials found for %s".formatted(server()),
-                    "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE",
+                    Remedy.check(
+                            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or set AWS_PROFILE"),
                     e);
         }
         var reason =
@@ -100,8 +103,9 @@ final class S3Failures {
                                 "cannot get credentials from %s: %s"
                                         .formatted(credentials.get(), reason),
                                 reason.contains("PKIX")
-                                        ? "add the CA of STS to " + settings.caOrigin()
-                                        : "check " + credentials.get(),
+                                        ? Remedy.check(
+                                                "add the CA of STS to " + settings.caOrigin())
+                                        : Remedy.check("check " + credentials.get()),
                                 e));
     }
 
@@ -144,8 +148,9 @@ final class S3Failures {
                                     denied(
                                             ErrorCode.STORE_PROXY_FAILED,
                                             text,
-                                            "check %s and the proxy's log, or add the host to NO_PROXY"
-                                                    .formatted(proxy.variable()),
+                                            Remedy.check(
+                                                    "check %s and the proxy's log, or add the host to NO_PROXY"
+                                                            .formatted(proxy.variable())),
                                             e));
                 });
     }
@@ -158,33 +163,35 @@ final class S3Failures {
                             ErrorCode.STORE_LOGIN_FAILED,
                             "%s does not recognize the access key (InvalidAccessKeyId)"
                                     .formatted(server()),
-                            "check that the access key from %s is correct for this server"
-                                    .formatted(keysOrigin()),
+                            Remedy.check(
+                                    "check that the access key from %s is correct for this server"
+                                            .formatted(keysOrigin())),
                             e);
             case "SignatureDoesNotMatch" ->
                     denied(
                             ErrorCode.STORE_LOGIN_FAILED,
                             "%s rejected the secret key (SignatureDoesNotMatch)"
                                     .formatted(server()),
-                            "check the secret key from " + keysOrigin(),
+                            Remedy.check("check the secret key from " + keysOrigin()),
                             e);
             case "ExpiredToken", "TokenRefreshRequired", "InvalidToken" ->
                     denied(
                             ErrorCode.STORE_LOGIN_FAILED,
                             "%s rejected the session token as expired or invalid (%s)"
                                     .formatted(server(), code(e)),
-                            "log in again, or renew AWS_SESSION_TOKEN and its keys",
+                            Remedy.check("log in again, or renew AWS_SESSION_TOKEN and its keys"),
                             e);
             case "NoSuchBucket" ->
                     denied(
                             ErrorCode.STORE_MISSING,
                             "%s has no bucket %s (NoSuchBucket)"
                                     .formatted(server(), address.bucket()),
-                            "check the bucket name in %s, or create the bucket; Quorate does not create buckets"
-                                    .formatted(
-                                            settings.store().specOf().isPresent()
-                                                    ? "spec.backup.store"
-                                                    : "--store"),
+                            Remedy.check(
+                                    "check the bucket name in %s, or create the bucket; Quorate does not create buckets"
+                                            .formatted(
+                                                    settings.store().specOf().isPresent()
+                                                            ? "spec.backup.store"
+                                                            : "--store")),
                             e);
             case "InvalidObjectState" -> cold(e, operation, key);
             case "RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture" -> skewed(e);
@@ -199,7 +206,7 @@ final class S3Failures {
                             ErrorCode.STORE_FULL,
                             "%s has no space left for bucket %s (%s)"
                                     .formatted(server(), address.bucket(), code(e)),
-                            "raise the quota, or prune old backups",
+                            Remedy.check("raise the quota, or prune old backups"),
                             e);
             default -> byStatus(e, operation, key);
         };
@@ -227,8 +234,9 @@ final class S3Failures {
                                     statusLine(e),
                                     Text.count(Math.max(1, e.numAttempts()), "attempt")),
                     operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
-                    "wait and run the command again; if the error persists, contact the store's"
-                            + " administrator",
+                    Remedy.check(
+                            "wait and run the command again; if the error persists, contact the"
+                                    + " store's administrator"),
                     e);
         }
         if (status == 400 && code(e).isEmpty() && settings.plaintext()) {
@@ -236,7 +244,8 @@ final class S3Failures {
                     ErrorCode.STORE_FAILED,
                     "%s returned 400 without an S3 error code".formatted(server()),
                     NOTHING_WRITTEN,
-                    "if the port uses TLS, use https:// in " + settings.endpointOrigin(),
+                    Remedy.check(
+                            "if the port uses TLS, use https:// in " + settings.endpointOrigin()),
                     e);
         }
         return failure(
@@ -245,8 +254,9 @@ final class S3Failures {
                         .formatted(
                                 server(), statusLine(e), operation.permission(), messageSuffix(e)),
                 NOTHING_WRITTEN,
-                "check that the endpoint is an S3-compatible server, and check the bucket's"
-                        + " settings",
+                Remedy.check(
+                        "check that the endpoint is an S3-compatible server, and check the bucket's"
+                                + " settings"),
                 e);
     }
 
@@ -257,15 +267,16 @@ final class S3Failures {
                 ErrorCode.STORE_DENIED,
                 "%s denied %s on %s%s"
                         .formatted(server(), operation.permission(), resource, messageSuffix(e)),
-                "grant %s on %s%s"
-                        .formatted(
-                                operation.permission(),
-                                resource,
-                                operation == S3Operation.GET
-                                        ? ", and s3:ListBucket on arn:aws:s3:::%s; without it,"
-                                                        .formatted(address.bucket())
-                                                + " S3 reports a missing object as denied"
-                                        : ""),
+                Remedy.check(
+                        "grant %s on %s%s"
+                                .formatted(
+                                        operation.permission(),
+                                        resource,
+                                        operation == S3Operation.GET
+                                                ? ", and s3:ListBucket on arn:aws:s3:::%s; without it,"
+                                                                .formatted(address.bucket())
+                                                        + " S3 reports a missing object as denied"
+                                                : "")),
                 e);
     }
 
@@ -278,11 +289,15 @@ final class S3Failures {
                 "%s list-objects-v2 --bucket %s --prefix %s --query \"Contents[?StorageClass=='GLACIER'||StorageClass=='DEEP_ARCHIVE'].[Key]\" --output text"
                         .formatted(aws, address.bucket(), quoted(folder));
         var thaw =
-                "%s | while read -r key; do %s restore-object --bucket %s --restore-request Days=7 --key \"$key\"; done"
-                        .formatted(list, aws, address.bucket());
-        var remedy = thaw + "  # thaws the cluster's objects, which takes hours and has a fee";
+                Remedy.shell(
+                        "%s | while read -r key; do %s restore-object --bucket %s --restore-request Days=7 --key \"$key\"; done"
+                                .formatted(list, aws, address.bucket()));
+        var remedy = thaw.comment("thaws the cluster's objects, which takes hours and has a fee");
         if (operation == S3Operation.GET_VERSION) {
-            remedy = "thaw the earlier versions of the objects; see docs/guide/cold-storage.md";
+            remedy =
+                    Remedy.check(
+                            "thaw the earlier versions of the objects; see"
+                                    + " docs/guide/cold-storage.md");
         }
         return ErrorCode.OBJECT_IN_COLD_STORAGE.error(
                 "the object is in cold storage (InvalidObjectState)", NOTHING_WRITTEN, remedy, e);
@@ -321,7 +336,9 @@ final class S3Failures {
                 ErrorCode.STORE_LOGIN_FAILED,
                 "this machine's clock is %s the clock of %s (%s)"
                         .formatted(howMuch, server(), code(e)),
-                "synchronize this machine's clock (chronyc makestep, or timedatectl set-ntp true)",
+                Remedy.check(
+                        "synchronize this machine's clock (chronyc makestep, or timedatectl set-ntp"
+                                + " true)"),
                 e);
     }
 
@@ -340,9 +357,13 @@ final class S3Failures {
                                 region.map(name -> ", but in " + name).orElse(""),
                                 statusLine(e)),
                 region.map(name ->
-                                "set %s to %s, and remove any endpoint for another region"
-                                        .formatted(settings.regionOrigin(), name))
-                        .orElse("set %s to the bucket's region".formatted(settings.regionOrigin())),
+                                Remedy.check(
+                                        "set %s to %s, and remove any endpoint for another region"
+                                                .formatted(settings.regionOrigin(), name)))
+                        .orElse(
+                                Remedy.check(
+                                        "set %s to the bucket's region"
+                                                .formatted(settings.regionOrigin()))),
                 e);
     }
 
@@ -351,8 +372,9 @@ final class S3Failures {
                 ErrorCode.STORE_UNREACHABLE,
                 "the request to %s timed out".formatted(server()),
                 operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
-                "check the network and %s, then run the command again"
-                        .formatted(settings.endpointOrigin()),
+                Remedy.check(
+                        "check the network and %s, then run the command again"
+                                .formatted(settings.endpointOrigin())),
                 e);
     }
 
@@ -378,8 +400,9 @@ final class S3Failures {
                     return denied(
                             ErrorCode.STORE_UNREACHABLE,
                             "cannot reach %s: %s".formatted(server(), reason),
-                            "check the host and port in %s, and that the server is running"
-                                    .formatted(settings.endpointOrigin()),
+                            Remedy.check(
+                                    "check the host and port in %s, and that the server is running"
+                                            .formatted(settings.endpointOrigin())),
                             e);
                 }
                 default -> {}
@@ -389,24 +412,30 @@ final class S3Failures {
                 ErrorCode.STORE_UNREACHABLE,
                 "no valid response from %s: %s".formatted(server(), shortened(e)),
                 operation.writes() ? PERHAPS_WRITTEN : NOTHING_WRITTEN,
-                (settings.plaintext()
-                                ? "check %s; if the port uses TLS, use https://"
-                                : "check the network and %s")
-                        .formatted(settings.endpointOrigin()),
+                settings.plaintext()
+                        ? Remedy.check(
+                                "check %s; if the port uses TLS, use https://"
+                                        .formatted(settings.endpointOrigin()))
+                        : Remedy.check("check the network and " + settings.endpointOrigin()),
                 e);
     }
 
     private OperatorException unknownHost(SdkException e) {
         var hint =
-                "check %s and this machine's DNS settings"
-                        .formatted(
-                                settings.endpoint().isEmpty()
-                                        ? settings.regionOrigin()
-                                        : settings.endpointOrigin());
+                Remedy.check(
+                        "check %s and this machine's DNS settings"
+                                .formatted(
+                                        settings.endpoint().isEmpty()
+                                                ? settings.regionOrigin()
+                                                : settings.endpointOrigin()));
         if (settings.endpoint().isPresent() && !address.options().pathStyle()) {
-            hint +=
-                    "; set %s if the server has no DNS name for each bucket"
-                            .formatted(settings.option("--s3-path-style", "pathStyle"));
+            hint =
+                    hint.then(
+                            Remedy.check(
+                                    "set %s if the server has no DNS name for each bucket"
+                                            .formatted(
+                                                    settings.option(
+                                                            "--s3-path-style", "pathStyle"))));
         }
         return denied(
                 ErrorCode.STORE_UNREACHABLE,
@@ -421,7 +450,9 @@ final class S3Failures {
             return denied(
                     ErrorCode.STORE_TLS_FAILED,
                     "the certificate of %s is not signed by a trusted CA".formatted(server()),
-                    "set %s to a PEM file with the server's CA".formatted(settings.caOrigin()),
+                    Remedy.check(
+                            "set %s to a PEM file with the server's CA"
+                                    .formatted(settings.caOrigin())),
                     e);
         }
         if (tls instanceof SSLPeerUnverifiedException || message.contains("subject alternative")) {
@@ -429,42 +460,49 @@ final class S3Failures {
                     ErrorCode.STORE_TLS_FAILED,
                     "the certificate of %s does not match the host name: %s"
                             .formatted(server(), truncate(message)),
-                    "use a host name from the certificate in " + settings.endpointOrigin(),
+                    Remedy.check(
+                            "use a host name from the certificate in " + settings.endpointOrigin()),
                     e);
         }
         if (message.contains("Unsupported or unrecognized SSL message")) {
             return denied(
                     ErrorCode.STORE_TLS_FAILED,
                     "%s does not use TLS on this port".formatted(server()),
-                    "use the TLS port in %s, or http:// for an unencrypted connection"
-                            .formatted(settings.endpointOrigin()),
+                    Remedy.check(
+                            "use the TLS port in %s, or http:// for an unencrypted connection"
+                                    .formatted(settings.endpointOrigin())),
                     e);
         }
         return denied(
                 ErrorCode.STORE_TLS_FAILED,
                 "TLS handshake with %s failed: %s".formatted(server(), truncate(message)),
-                "check %s and the server's certificate".formatted(settings.endpointOrigin()),
+                Remedy.check(
+                        "check %s and the server's certificate"
+                                .formatted(settings.endpointOrigin())),
                 e);
     }
 
     private OperatorException denied(
-            ErrorCode code, String problem, String remedy, Throwable cause) {
+            ErrorCode code, String problem, Remedy remedy, Throwable cause) {
         return failure(code, problem, NOTHING_WRITTEN, remedy, cause);
     }
 
     private OperatorException failure(
-            ErrorCode code, String problem, String unchanged, String remedy, Throwable cause) {
+            ErrorCode code, String problem, String unchanged, Remedy remedy, Throwable cause) {
         var test =
                 settings.store()
                         .specOf()
-                        .map("\nquorate backup list -c %s  # tests access to the store"::formatted)
-                        .orElse("");
+                        .map(cluster ->
+                                Subcommand.BACKUP_LIST
+                                        .on(cluster)
+                                        .comment("tests access to the store"))
+                        .orElse(Remedy.NONE);
         var hop =
                 routes.used()
                         .filter(_ -> code != ErrorCode.STORE_PROXY_FAILED)
                         .map(", through %s"::formatted)
                         .orElse("");
-        return code.error(problem + hop, unchanged, remedy + test, cause);
+        return code.error(problem + hop, unchanged, remedy.then(test), cause);
     }
 
     String server() {

@@ -2,6 +2,7 @@ package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 
@@ -71,7 +72,7 @@ final class S3Listing implements Iterator<StoredObject> {
             throw unusable(
                     ErrorCode.STORE_FAILED,
                     "it is truncated but has no continuation token",
-                    "use a server that supports ListObjectsV2");
+                    Remedy.check("use a server that supports ListObjectsV2"));
         }
         if (!complete && Objects.equals(following, continuation)) {
             throw unordered("the server returned the same page twice");
@@ -98,11 +99,12 @@ final class S3Listing implements Iterator<StoredObject> {
         return unusable(
                 ErrorCode.STORE_FAILED,
                 what,
-                "use a server or bucket type that lists keys in order, such as an S3 general"
-                        + " purpose bucket");
+                Remedy.check(
+                        "use a server or bucket type that lists keys in order, such as an S3"
+                                + " general purpose bucket"));
     }
 
-    static OperatorException unusable(ErrorCode code, String what, String remedy) {
+    static OperatorException unusable(ErrorCode code, String what, Remedy remedy) {
         return code.error(
                 "invalid listing from the backup store: %s".formatted(what),
                 "No object in the backup store was changed.",

@@ -4,6 +4,7 @@ import dev.quorate.Backoff;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.KeyPrefix;
 import dev.quorate.backup.store.ObjectKey;
@@ -264,7 +265,7 @@ public final class S3Store implements BackupStore {
         return ErrorCode.STORE_FAILED.error(
                 "%s/%s was uploaded, but the store does not return it".formatted(address, key),
                 "No other object was changed.",
-                "run the command again");
+                Remedy.check("run the command again"));
     }
 
     @Override

@@ -270,7 +270,7 @@ class DirectoryStoreTest implements StoreContract {
                         refusal -> {
                             assertThat(refusal.code()).isEqualTo(code);
                             assertThat(refusal.failure()).isEqualTo(Failure.STORE_UNREACHABLE);
-                            assertThat(refusal.remedy()).isNotEmpty();
+                            assertThat(refusal.remedy().text()).isNotEmpty();
                         });
     }
 }

@@ -3,6 +3,8 @@ package dev.quorate.app.access;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.access.Credentials.Credential;
@@ -54,7 +56,7 @@ public record AccessService(Clusters clusters, Machine machine, InstantSource cl
         var revoked = list().stream().filter(each -> all || each.id().equals(id)).toList();
         if (revoked.isEmpty() && !all) {
             throw ErrorCode.NOT_FOUND.error(
-                    "no token, session or login link has this ID", "quorate ui --list");
+                    "no token, session or login link has this ID", Subcommand.UI.with("--list"));
         }
         credentials().revoke(revoked);
         return revoked;
@@ -89,18 +91,20 @@ public record AccessService(Clusters clusters, Machine machine, InstantSource cl
                 DashboardAddress.of(pid, root)
                         .orElse(DashboardAddress.none("the daemon has not recorded its address"));
         if (address.url().isEmpty()) {
+            String restart =
+                    "restart `daemon run` with a free loopback port, or with --tls-cert and"
+                            + " --tls-key";
             throw unavailable(
                     address.problem(),
-                    (machine.container()
-                                    ? "restart `daemon run`"
-                                    : "quorate daemon install --listen 127.0.0.1:7381  # or restart"
-                                            + " `daemon run`")
-                            + " with a free loopback port, or with --tls-cert and --tls-key");
+                    Subcommand.DAEMON_INSTALL
+                            .with("--listen", "127.0.0.1:7381")
+                            .comment("or " + restart)
+                            .inContainer(Remedy.check(restart)));
         }
         return address.url();
     }
 
-    private static OperatorException unavailable(String cause, String remedy) {
+    private static OperatorException unavailable(String cause, Remedy remedy) {
         return ErrorCode.FAILED.error("the dashboard is not available: " + cause, remedy);
     }
 }

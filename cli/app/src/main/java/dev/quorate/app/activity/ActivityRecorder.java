@@ -1,10 +1,10 @@
 package dev.quorate.app.activity;
 
+import dev.quorate.KeyText;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.PrefixWrites.Count;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.snapshot.mvcc.KeyValue;
 import dev.quorate.manager.etcd.WatchStream.Change;

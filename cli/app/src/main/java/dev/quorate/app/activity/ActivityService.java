@@ -1,6 +1,7 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.Repositories;
@@ -119,8 +120,11 @@ public final class ActivityService {
         if (!plans.tryAcquire()) {
             throw ErrorCode.BUSY.error(
                     "cannot plan a restore now: two other plans are in progress",
-                    "quorate restore plan -c %s --latest  # or try again shortly"
-                            .formatted(cluster));
+                    Subcommand.RESTORE_PLAN
+                            .on(cluster)
+                            .with("--latest")
+                            .comment("try again shortly")
+                            .asAlternative());
         }
         try (var scope =
                 BackupScope.openConfigured(repositories.stores(), clusters.open(cluster))) {

@@ -1,5 +1,7 @@
 package dev.quorate.app.activity;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.activity.KeyUsage.Notice;
@@ -78,7 +80,7 @@ final class KeyAnalyzer {
             notices.add(
                     new Notice(
                             "Sizes are unknown, because there is no snapshot yet.",
-                            Optional.of("quorate backup now -c " + name)));
+                            Optional.of(Subcommand.BACKUP_NOW.on(name))));
         }
         var writes =
                 PrefixWrites.file(state)
@@ -96,7 +98,7 @@ final class KeyAnalyzer {
                                             + " and the spec disables archiving."
                                     : "Write rates are unknown, because the archiver has not"
                                             + " watched the cluster in the last hour.",
-                            Optional.of("quorate backup archive status -c " + name)));
+                            Optional.of(Subcommand.BACKUP_ARCHIVE_STATUS.on(name))));
         }
         return new KeyUsage(
                 analysis.map(Analysis::snapshot),
@@ -107,7 +109,7 @@ final class KeyAnalyzer {
     }
 
     private void analyze(String name, Newest newest) {
-        var show = "quorate backup show %s -c %s".formatted(newest.id(), name);
+        Remedy show = Subcommand.BACKUP_SHOW.on(name).with(newest.id());
         downloads.acquireUninterruptibly();
         try (var scope =
                 repositories.openForReading(name, Optional.empty()).withIdentities(identities)) {
@@ -121,7 +123,7 @@ final class KeyAnalyzer {
                     new Notice(
                             "Sizes and key names cannot be shown, because the backups are encrypted"
                                     + " and the daemon has no identity for them.",
-                            Optional.of(show + " --identity FILE")));
+                            Optional.of(show.with("--identity", "FILE"))));
         } catch (IOException | InterruptedException | RuntimeException | Error e) {
             finish(
                     Optional.empty(),

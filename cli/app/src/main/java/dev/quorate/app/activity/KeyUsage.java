@@ -1,5 +1,6 @@
 package dev.quorate.app.activity;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.backup.BackupContents;
 
 import java.time.Instant;
@@ -51,7 +52,7 @@ public record KeyUsage(
 
     /// @param text complete sentences
     /// @param command makes the missing information available
-    public record Notice(String text, Optional<String> command) {}
+    public record Notice(String text, Optional<Remedy> command) {}
 
     /// Joins sizes and rates. A prefix that one known source lacks is 0 in that source.
     static List<Prefix> join(Optional<Map<String, Size>> sizes, Optional<PrefixWrites> writes) {

@@ -1,5 +1,7 @@
 package dev.quorate.app.activity;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.backup.DeletionBurst;
 
 import java.time.Duration;
@@ -42,5 +44,9 @@ public record RestoreAdvice(
             List<String> explanation) {}
 
     /// A command that runs as printed, except that `FILE` stands for the operator's age identity.
-    public record Command(String description, String command) {}
+    public record Command(String description, Remedy command) {
+        public boolean restoresKubernetesObjects() {
+            return command.steps().getFirst().runs(Subcommand.KUBE_RESTORE);
+        }
+    }
 }

@@ -2,6 +2,8 @@ package dev.quorate.app.activity;
 
 import static dev.quorate.app.ProgressListener.NONE;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.activity.RestoreAdvice.Command;
@@ -18,6 +20,7 @@ import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletionDetector;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
@@ -45,7 +48,7 @@ final class RestoreAdvisor {
     private final RestoreService service;
     private final BackupScope scope;
     private final Cluster cluster;
-    private final String identity;
+    private final boolean encrypted;
     private final List<Command> commands = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private List<DeletionBurst> deletions = List.of();
@@ -55,7 +58,7 @@ final class RestoreAdvisor {
         this.service = service;
         this.scope = service.scope();
         this.cluster = scope.cluster().orElseThrow();
-        this.identity = cluster.spec().backup().recipients().isEmpty() ? "" : " --identity FILE";
+        this.encrypted = !cluster.spec().backup().recipients().isEmpty();
     }
 
     RestoreAdvice at(Instant time) throws IOException, InterruptedException {
@@ -77,7 +80,7 @@ final class RestoreAdvisor {
         long at = spike.number();
         var around = file.read(at - SPIKE_MINUTES_MAX, at + SPIKE_MINUTES_MAX);
         var first = edge(around.reversed(), spike);
-        if (!identity.isEmpty() && !scope.identities().any()) {
+        if (encrypted && !scope.identities().any()) {
             notes.add(
                     "The archive is encrypted and the daemon has no identity, so the deleted keys"
                             + " cannot be shown. The plan is for a revision shortly before the"
@@ -111,10 +114,11 @@ final class RestoreAdvisor {
         }
         if (deletions.isEmpty() || omitted > 0) {
             commands.add(
-                    new Command(
+                    command(
                             "Find the deleted keys and the command that restores them",
-                            "quorate backup find -c %s --deleted '' --from-revision %d%s"
-                                    .formatted(scope.name(), revision + 1, identity)));
+                            Subcommand.BACKUP_FIND
+                                    .on(scope.name())
+                                    .with("--deleted", "", "--from-revision", revision + 1)));
         }
         return plan(
                 new RestoreTarget.Revision(
@@ -134,7 +138,7 @@ final class RestoreAdvisor {
                 HistoryQuery.of(KeyScope.all()).revisions(start.firstRevision(), to.lastRevision());
         return Optional.of(
                         new KubeDeletionService(scope)
-                                .find(query, ObjectDecoder.DEFAULT, identity, NONE))
+                                .find(query, ObjectDecoder.DEFAULT, List.of(), NONE))
                 .filter(KubeDeletionService.Incidents::kubernetes);
     }
 
@@ -155,7 +159,7 @@ final class RestoreAdvisor {
                 incidents.stream()
                         .limit(BURSTS_MAX)
                         .map(incident ->
-                                new Command(
+                                command(
                                         "Re-create %s (%s) through the Kubernetes API server"
                                                 .formatted(
                                                         incident.summary(),
@@ -173,9 +177,9 @@ final class RestoreAdvisor {
         }
         if (incidents.isEmpty() || incidents.size() > BURSTS_MAX) {
             commands.add(
-                    new Command(
+                    command(
                             "List the deleted Kubernetes objects, without routine deletions",
-                            "quorate kube deleted -c " + scope.name() + identity));
+                            Subcommand.KUBE_DELETED.on(scope.name())));
         }
         return incidents.stream()
                 .mapToLong(KubeDeletionService.Incident::revisionBefore)
@@ -194,7 +198,7 @@ final class RestoreAdvisor {
                     + " keys are not changed";
         var description = (commands.isEmpty() ? first : "Do the same for %s").formatted(keys);
         // Keys that survived may have changed since. Without the option, they would be conflicts.
-        commands.add(new Command(description, burst.restoreKeys() + " --on-conflict skip"));
+        commands.add(command(description, burst.restoreKeys().with("--on-conflict", "skip")));
     }
 
     /// Follows a spike in the order of the list, and returns the first minute that is close to the
@@ -246,7 +250,7 @@ final class RestoreAdvisor {
         var all = HistoryQuery.of(KeyScope.all());
         var query = all.revisions(first.firstRevision(), to.lastRevision());
         var detector = new MassDeletionDetector(QUIET_PERIOD, 1, 10_000, ends.toList());
-        var found = new KeyHistoryService(scope).findDeletions(query, detector, identity, NONE);
+        var found = new KeyHistoryService(scope).findDeletions(query, detector, List.of(), NONE);
         var incident = incident(found.items(), spike);
         if (incident.isEmpty()) {
             notes.add("No deletions stand out from the steady rate. They may have begun earlier.");
@@ -287,9 +291,13 @@ final class RestoreAdvisor {
                     addPlanCommand("whole cluster", point);
                 } else {
                     int members = cluster.spec().membersForNewCluster();
-                    var options = " --as %s --local %d".formatted(service.freeName(), members);
+
                     var text = "Restore the whole cluster as a new cluster on this machine";
-                    commands.add(new Command(text, command("run", point) + options));
+                    commands.add(
+                            command(
+                                    text,
+                                    restore(Subcommand.RESTORE_RUN, point)
+                                            .with("--as", service.freeName(), "--local", members)));
                 }
                 notes.addAll(preview.inputs().plan().point().warnings());
                 yield new RestoreAdvice(
@@ -313,11 +321,19 @@ final class RestoreAdvisor {
     }
 
     private void addPlanCommand(String target, RestorePreview.Point point) {
-        commands.add(new Command("Plan a restore of the " + target, command("plan", point)));
+        commands.add(
+                command(
+                        "Plan a restore of the " + target,
+                        restore(Subcommand.RESTORE_PLAN, point)));
     }
 
-    private String command(String verb, RestorePreview.Point point) {
-        return "quorate restore %s -c %s --to-revision %s@%d%s"
-                .formatted(verb, scope.name(), point.lineage(), point.revision(), identity);
+    private Remedy restore(Subcommand verb, RestorePreview.Point point) {
+        return verb.on(scope.name())
+                .with("--to-revision", point.lineage() + "@" + point.revision());
+    }
+
+    private Command command(String description, Remedy remedy) {
+        return new Command(
+                description, Machine.current().remedies().encrypted(encrypted).render(remedy));
     }
 }

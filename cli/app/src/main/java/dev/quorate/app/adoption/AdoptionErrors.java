@@ -3,6 +3,7 @@ package dev.quorate.app.adoption;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -16,7 +17,7 @@ final class AdoptionErrors {
 
     private AdoptionErrors() {}
 
-    static OperatorException badInput(ErrorCode code, String problem, String remedy) {
+    static OperatorException badInput(ErrorCode code, String problem, Remedy remedy) {
         return code.error(problem, UNCHANGED, remedy).as(Failure.BAD_INPUT);
     }
 
@@ -30,7 +31,7 @@ final class AdoptionErrors {
                             + "permission denied for user "
                             + System.getProperty("user.name")
                             + owner(file),
-                    "run the same command with sudo");
+                    Remedy.repeatAsRoot());
         }
         return badInput(
                 ErrorCode.CREDENTIALS_INVALID,
@@ -38,7 +39,7 @@ final class AdoptionErrors {
                         + (cause instanceof NoSuchFileException
                                 ? "no such file"
                                 : cause.getMessage()),
-                "check the path");
+                Remedy.check("check the path"));
     }
 
     /// Names the owner of the file, or of the closed directory that hides it.

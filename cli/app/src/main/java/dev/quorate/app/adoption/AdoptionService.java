@@ -6,6 +6,8 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -18,7 +20,6 @@ import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.CurrentLineage;
@@ -154,14 +155,15 @@ public record AdoptionService(
                         .error(
                                 "%s must have spec.external and spec.backup.store to be used with --signing-key"
                                         .formatted(file),
-                                "add the endpoints of an existing cluster and a backup store to the"
-                                        + " spec")
+                                Remedy.check(
+                                        "add the endpoints of an existing cluster and a backup"
+                                                + " store to the spec"))
                         .as(Failure.BAD_INPUT);
             }
             if (specs.put(spec.name(), spec) != null) {
                 throw ErrorCode.USAGE.error(
                         "several specs describe cluster \"%s\"".formatted(spec.name()),
-                        "pass one spec for each cluster");
+                        Remedy.check("pass one spec for each cluster"));
             }
         }
         var registered = new ArrayList<Registered>();
@@ -369,9 +371,15 @@ public record AdoptionService(
                             "%s/%s already has backups that were not made from this state directory"
                                     .formatted(address, spec.name()),
                             NOT_REGISTERED + " The existing backups are unchanged.",
-                            "use another cluster name or store prefix, or continue these backups with cluster adopt and the fingerprint of their signing key\nquorate backup list -c %s%s  # the existing backups"
-                                    .formatted(
-                                            spec.name(), ShellText.arguments(address.arguments())),
+                            Remedy.check(
+                                            "use another cluster name or store prefix, or continue"
+                                                    + " these backups with cluster adopt and the"
+                                                    + " fingerprint of their signing key")
+                                    .then(
+                                            Subcommand.BACKUP_LIST
+                                                    .on(spec.name())
+                                                    .withAll(address.arguments())
+                                                    .comment("the existing backups")),
                             problem)
                     .as(Failure.REFUSED);
         }
@@ -431,9 +439,12 @@ public record AdoptionService(
             if (plan.summary().encrypted()) {
                 arguments.addAll(List.of("--identity", "FILE"));
             }
-            var restore =
-                    "quorate restore run -c %1$s --latest --to-file %1$s.db%2$s"
-                            .formatted(spec.name(), ShellText.arguments(arguments));
+            String restore =
+                    Subcommand.RESTORE_RUN
+                            .on(spec.name())
+                            .with("--latest", "--to-file", spec.name() + ".db")
+                            .withAll(arguments)
+                            .text();
             return new Adopted(
                     plan.summary(),
                     created.backup(),
@@ -443,7 +454,7 @@ public record AdoptionService(
                     scope.cluster().orElseThrow().daemon().isPresent());
         } catch (OperatorException failed) {
             throw failed.withUnchanged("The cluster is registered, but the first backup failed.")
-                    .withRemedy(failed.remedy() + "\nquorate backup now -c " + spec.name());
+                    .withRemedy(failed.remedy().then(Subcommand.BACKUP_NOW.on(spec.name())));
         }
     }
 
@@ -501,8 +512,9 @@ public record AdoptionService(
             throw ErrorCode.NOT_APPLICABLE.error(
                     "cannot forget cluster \"%s\": Quorate manages its members and certificates"
                             .formatted(cluster.name()),
-                    "quorate cluster destroy %s  # stops it and quarantines its data"
-                            .formatted(cluster.name()));
+                    Subcommand.CLUSTER_DESTROY
+                            .on(cluster.name())
+                            .comment("stops it and quarantines its data"));
         }
         return cluster.record().state() != State.DESTROYED;
     }

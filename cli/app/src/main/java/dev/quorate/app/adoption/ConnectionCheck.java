@@ -4,6 +4,7 @@ import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
@@ -101,7 +102,9 @@ public final class ConnectionCheck {
             throw ErrorCode.CLUSTER_UNREACHABLE.error(
                     "no endpoint responded: " + String.join("; ", warnings),
                     AdoptionErrors.UNCHANGED,
-                    "check that etcd is running, and that --endpoints lists its client URLs");
+                    Remedy.check(
+                            "check that etcd is running, and that --endpoints lists its client"
+                                    + " URLs"));
         }
         for (var i = 0; i < responses.size(); i++) {
             for (var other : responses.subList(0, i)) {
@@ -172,8 +175,9 @@ public final class ConnectionCheck {
                         : badInput(
                                 ErrorCode.NOT_ETCD,
                                 url + ExternalObserver.PROXY,
-                                "pass the members' own client URLs in --endpoints; they are the"
-                                        + " proxy's --endpoints");
+                                Remedy.check(
+                                        "pass the members' own client URLs in --endpoints; they are"
+                                                + " the proxy's --endpoints"));
             }
             var status =
                     probe.status()
@@ -210,7 +214,7 @@ public final class ConnectionCheck {
             throw badInput(
                     ErrorCode.UNSUPPORTED_VERSION,
                     "%s runs etcd %s, but 3.4 or later is required".formatted(url, version),
-                    "upgrade etcd to 3.4 or later");
+                    Remedy.check("upgrade etcd to 3.4 or later"));
         }
         return version;
     }
@@ -238,14 +242,14 @@ public final class ConnectionCheck {
             return badInput(
                     ErrorCode.LOGIN_FAILED,
                     "wrong user name or password: " + text,
-                    "check --user and the password");
+                    Remedy.check("check --user and the password"));
         }
         var user = spec.login().map(ExternalSpec.Login::user).or(tls::commonName);
         if (user.isEmpty() || text.contains("user name is empty")) {
             return badInput(
                     ErrorCode.LOGIN_FAILED,
                     "authentication is enabled, but no user was given: " + text,
-                    "add --user root --password-file FILE");
+                    Remedy.check("add --user root --password-file FILE"));
         }
         var fromCertificate = spec.login().isEmpty();
         return badInput(
@@ -258,10 +262,15 @@ public final class ConnectionCheck {
                                         : "",
                                 text),
                 (fromCertificate
-                                ? "etcdctl --user root user add '%s' --no-password  # unless the user exists\n"
-                                        .formatted(user.get())
-                                : "")
-                        + "etcdctl --user root user grant-role '%s' root".formatted(user.get()));
+                                ? Remedy.shell(
+                                                "etcdctl --user root user add '%s' --no-password"
+                                                        .formatted(user.get()))
+                                        .comment("unless the user exists")
+                                : Remedy.NONE)
+                        .then(
+                                Remedy.shell(
+                                        "etcdctl --user root user grant-role '%s' root"
+                                                .formatted(user.get()))));
     }
 
     private static OperatorException notEtcd(URI url, String evidence) {
@@ -269,7 +278,7 @@ public final class ConnectionCheck {
                 ErrorCode.NOT_ETCD,
                 "%s is not etcd, but probably kine or another emulation: %s"
                         .formatted(url, evidence),
-                "back up the database behind it with that database's own tools");
+                Remedy.check("back up the database behind it with that database's own tools"));
     }
 
     /// etcd derives its IDs from the peer URLs and the token, so unrelated clusters can share them.
@@ -296,7 +305,7 @@ public final class ConnectionCheck {
                 ErrorCode.ENDPOINTS_DIFFER,
                 "%s and %s belong to different clusters: %s"
                         .formatted(first.url(), second.url(), difference),
-                "list only the endpoints of one cluster in --endpoints");
+                Remedy.check("list only the endpoints of one cluster in --endpoints"));
     }
 
     /// Two addresses of one process report a Raft index that never decreases.

@@ -2,6 +2,7 @@ package dev.quorate.app.adoption;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -25,8 +26,10 @@ import java.util.stream.Stream;
 /// take precedence. With discovery, only the variables for the user and password are read, because
 /// the others may describe another cluster.
 public final class ConnectionSettings {
-    private static final String PASSWORD_REMEDY =
-            "use --user NAME with --password-file FILE, or set ETCDCTL_USER and ETCDCTL_PASSWORD";
+    private static final Remedy PASSWORD_REMEDY =
+            Remedy.check(
+                    "use --user NAME with --password-file FILE, or set ETCDCTL_USER and"
+                            + " ETCDCTL_PASSWORD");
 
     private final Flags flags;
     private final Map<String, String> variables;
@@ -97,7 +100,7 @@ public final class ConnectionSettings {
         if (cert.isPresent() != key.isPresent()) {
             throw usage(
                     "a client certificate needs both --cert and --key",
-                    "pass both; they can name the same file");
+                    Remedy.check("pass both; they can name the same file"));
         }
         var hasFiles = ca.isPresent() || cert.isPresent();
         var endpoints =
@@ -114,8 +117,9 @@ public final class ConnectionSettings {
                         .orElseThrow(() ->
                                 usage(
                                         "no endpoints were given",
-                                        "add --discover to find etcd on this machine, or pass"
-                                                + " --endpoints"));
+                                        Remedy.check(
+                                                "add --discover to find etcd on this machine, or"
+                                                        + " pass --endpoints")));
         var tls = endpoints.getFirst().getScheme().equals("https");
         if (!tls && hasFiles) {
             notes.add("the TLS files are not used, because the endpoints use http://");
@@ -191,7 +195,7 @@ public final class ConnectionSettings {
         if (urls.stream().map(URI::getScheme).distinct().count() > 1) {
             throw usage(
                     "the endpoints mix http:// and https://",
-                    "use the same scheme for all endpoints");
+                    Remedy.check("use the same scheme for all endpoints"));
         }
         return urls;
     }
@@ -209,12 +213,13 @@ public final class ConnectionSettings {
         } catch (IllegalArgumentException e) {
             throw usage(
                     "'%s' is not a valid endpoint".formatted(Text.printable(text)),
-                    "use the form https://HOST:PORT, http://HOST:PORT or HOST:PORT, with an IPv6"
-                            + " address in brackets");
+                    Remedy.check(
+                            "use the form https://HOST:PORT, http://HOST:PORT or HOST:PORT, with an"
+                                    + " IPv6 address in brackets"));
         }
     }
 
-    private static OperatorException usage(String problem, String remedy) {
+    private static OperatorException usage(String problem, Remedy remedy) {
         return AdoptionErrors.badInput(ErrorCode.USAGE, problem, remedy);
     }
 }

@@ -2,6 +2,7 @@ package dev.quorate.app.adoption;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -39,7 +40,7 @@ final class DiscoveredSpec {
             throw AdoptionErrors.badInput(
                     ErrorCode.DISCOVERY_FAILED,
                     source + " has no HTTP or HTTPS client URL",
-                    "add a TCP address to etcd's --listen-client-urls");
+                    Remedy.check("add a TCP address to etcd's --listen-client-urls"));
         }
         var secure = listening.stream().filter(url -> url.getScheme().equals("https")).toList();
         var candidates =

@@ -4,6 +4,7 @@ import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
@@ -26,8 +27,10 @@ import java.util.stream.Stream;
 /// Finds the endpoint and credentials of the etcd on one machine: from the running process, or else
 /// from the known locations of common installers. It does not connect to etcd.
 public final class EtcdDiscovery {
-    static final String USE_FLAGS =
-            "instead of --discover, pass --endpoints, and for TLS also --cacert, --cert and --key";
+    static final Remedy USE_FLAGS =
+            Remedy.check(
+                    "instead of --discover, pass --endpoints, and for TLS also --cacert, --cert and"
+                            + " --key");
 
     private static final int MAIN_PORT = 2379;
     private static final String DEBIAN_DEFAULTS = "etc/default/etcd";
@@ -161,9 +164,9 @@ public final class EtcdDiscovery {
                         .formatted(found.size(), where()),
                 found.stream()
                         .map(each ->
-                                "instead of --discover, pass %s  # %s"
-                                        .formatted(flags(each.spec()), each.source()))
-                        .collect(Collectors.joining("\n")));
+                                Remedy.check("instead of --discover, pass " + flags(each.spec()))
+                                        .comment(each.source()))
+                        .collect(Remedy.inOrder()));
     }
 
     private static String flags(ExternalSpec spec) {
@@ -213,7 +216,9 @@ public final class EtcdDiscovery {
                                         installation.label(),
                                         machine,
                                         root.resolve(server + "/db/state.db")),
-                        "back up that file, or restart k3s with --cluster-init to migrate to etcd");
+                        Remedy.check(
+                                "back up that file, or restart k3s with --cluster-init to migrate"
+                                        + " to etcd"));
             }
         }
         // Kubespray can leave both of the first two files; the manifest then belongs to the server.
@@ -242,10 +247,11 @@ public final class EtcdDiscovery {
                         + " Kubespray, k3s, RKE2 or Debian's package"
                         + ignored.stream().map(note -> "; " + note).collect(Collectors.joining()),
                 files instanceof SshFiles
-                        ? "list only etcd's nodes in --ssh"
-                        : "run the same command on a machine where etcd runs, or use --ssh"
-                                + " USER@HOST\n"
-                                + USE_FLAGS);
+                        ? Remedy.check("list only etcd's nodes in --ssh")
+                        : Remedy.check(
+                                        "run the same command on a machine where etcd runs, or use"
+                                                + " --ssh USER@HOST")
+                                .then(USE_FLAGS));
     }
 
     private Found fromFiles(ServerSettings settings, Installation installation, String location) {

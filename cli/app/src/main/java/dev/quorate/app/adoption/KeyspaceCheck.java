@@ -2,6 +2,7 @@ package dev.quorate.app.adoption;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.adoption.ConnectionCheck.Result;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -104,7 +105,9 @@ final class KeyspaceCheck {
                         ErrorCode.ENDPOINTS_DIFFER,
                         "%s shows other keys than its snapshot (%d and %d at revision %d), as a gRPC proxy with --namespace does"
                                 .formatted(url, shown, keys, revision),
-                        "list the client URLs of the etcd members themselves in --endpoints");
+                        Remedy.check(
+                                "list the client URLs of the etcd members themselves in"
+                                        + " --endpoints"));
             }
         }
     }

@@ -3,6 +3,8 @@ package dev.quorate.app.adoption;
 import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -64,8 +66,9 @@ public final class NodeDiscovery {
                         ErrorCode.DISCOVERY_FAILED,
                         "etcd on %s advertises an unusable client URL: %s"
                                 .formatted(label(), invalid.getMessage()),
-                        "correct --advertise-client-urls there, or adopt the cluster with"
-                                + " --endpoints only");
+                        Remedy.check(
+                                "correct --advertise-client-urls there, or adopt the cluster with"
+                                        + " --endpoints only"));
             }
             var name =
                     Stream.concat(found.member().stream(), Stream.of(address))
@@ -104,8 +107,11 @@ public final class NodeDiscovery {
                             ? discover(
                                     target,
                                     adoptedHost(target).orElseThrow().name(),
-                                    "-c " + cluster)
-                            : discover(target, target.host(), SshTarget.option(remote)));
+                                    Subcommand.HOST_TRUST.on(cluster))
+                            : discover(
+                                    target,
+                                    target.host(),
+                                    Subcommand.HOST_TRUST.with("--ssh", SshTarget.list(remote))));
         }
         return nodes.isEmpty() ? Optional.empty() : Optional.of(combined());
     }
@@ -123,7 +129,7 @@ public final class NodeDiscovery {
                 .findFirst();
     }
 
-    private Node discover(SshTarget given, String name, String trustOption) {
+    private Node discover(SshTarget given, String name, Remedy trust) {
         var target =
                 Optional.of(adoptedHost(given).flatMap(HostSpec::ssh).map(given::or).orElse(given));
         var files =
@@ -131,15 +137,16 @@ public final class NodeDiscovery {
                         new SshConnection(
                                 ExternalSpec.host(name, given.host(), target),
                                 clusters.sshRoot(),
-                                trustOption));
+                                trust));
         var found = new EtcdDiscovery(Path.of("/"), files, given.host()).discover();
         if (found.advertised().isEmpty()) {
             throw badInput(
                     ErrorCode.DISCOVERY_FAILED,
                     "%s advertises no client URL that other machines can reach"
                             .formatted(found.source()),
-                    "quorate cluster adopt %s --discover  # run it on %s"
-                            .formatted(cluster, given.host()));
+                    Subcommand.CLUSTER_ADOPT
+                            .with(cluster, "--discover")
+                            .comment("run it on " + given.host()));
         }
         return new Node(target, files, found);
     }
@@ -212,8 +219,12 @@ public final class NodeDiscovery {
                     ErrorCode.DISCOVERY_FAILED,
                     "%s advertises %s, which is the address of host %s (SSH: %s)"
                             .formatted(after, old.address(), old.name(), before),
-                    "quorate cluster apply -c %s -f FILE  # if both are the same machine: FILE is a copy of %s with the new SSH host"
-                            .formatted(cluster, state.specFile()));
+                    Subcommand.CLUSTER_APPLY
+                            .on(cluster)
+                            .with("-f", "FILE")
+                            .comment(
+                                    "if both are the same machine: FILE is a copy of %s with the new SSH host"
+                                            .formatted(state.specFile())));
         }
         return ExternalSpec.host(old.name(), old.address(), found.ssh());
     }
@@ -236,8 +247,9 @@ public final class NodeDiscovery {
                             + Stream.concat(before.stream(), nodes.stream().map(Node::host))
                                     .map(host -> "%s (%s)".formatted(host.name(), host.address()))
                                     .collect(Collectors.joining(", ")),
-                    "list each node of one cluster once, and remove former nodes from the spec with"
-                            + " quorate cluster apply");
+                    Remedy.check(
+                            "list each node of one cluster once, and remove former nodes from the"
+                                    + " spec with quorate cluster apply"));
         }
         return List.copyOf(hosts.values());
     }
@@ -259,8 +271,11 @@ public final class NodeDiscovery {
                     ErrorCode.ENDPOINTS_DIFFER,
                     "cluster \"%s\" is already adopted, and %s is not one of its known members"
                             .formatted(cluster, nodes.getFirst().url()),
-                    "quorate cluster status %s  # lists the members; include one in --ssh, or use another cluster name"
-                            .formatted(cluster));
+                    Subcommand.CLUSTER_STATUS
+                            .on(cluster)
+                            .comment(
+                                    "lists the members; include one in --ssh, or use another"
+                                            + " cluster name"));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.app.adoption;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.certs.VerifyingKey;
@@ -41,8 +42,9 @@ record Takeover(
                                         .formatted(
                                                 repository.cluster(),
                                                 String.join(" or ", fingerprints)),
-                                "check the name and the store, and pass the fingerprint that"
-                                        + " cluster adopt printed as \"Signing key\""));
+                                Remedy.check(
+                                        "check the name and the store, and pass the fingerprint"
+                                            + " that cluster adopt printed as \"Signing key\"")));
     }
 
     /// @throws OperatorException if the key was replaced before, the store does not return the
@@ -54,8 +56,8 @@ record Takeover(
             throw refused(
                     ErrorCode.SIGNER_REPLACED,
                     "the trusted key is outdated: " + replaced.get().text(),
-                    "pass the fingerprint that the other manager printed with --trust\n"
-                            + replaced.get().undo());
+                    Remedy.check("pass the fingerprint that the other manager printed with --trust")
+                            .then(replaced.get().undo()));
         }
         // Without the earlier settings, the new manager would prune by the default retention.
         var _ = repository.untrustedClusterManifest(earlier);
@@ -78,7 +80,9 @@ record Takeover(
                     ErrorCode.NOT_APPLICABLE,
                     "the backups belong to a managed cluster, and adopting it would overwrite the"
                             + " escrow of its CA keys",
-                    "recover its manager with dr recover-manager, or use another store prefix");
+                    Remedy.check(
+                            "recover its manager with dr recover-manager, or use another store"
+                                    + " prefix"));
         }
         return new Takeover(
                 earlier,
@@ -99,11 +103,11 @@ record Takeover(
                     ErrorCode.STORE_DOCUMENT_DAMAGED,
                     "the backups are encrypted, but their settings in cluster.json are missing or"
                             + " not trusted",
-                    "run the same command with --recipient AGE_KEY");
+                    Remedy.repeat().with("--recipient", "AGE_KEY"));
         }
     }
 
-    private static OperatorException refused(ErrorCode code, String problem, String remedy) {
+    private static OperatorException refused(ErrorCode code, String problem, Remedy remedy) {
         var failure = code == ErrorCode.SIGNER_NOT_KNOWN ? Failure.WRONG_KEY : Failure.REFUSED;
         return code.error(problem, remedy).as(failure);
     }

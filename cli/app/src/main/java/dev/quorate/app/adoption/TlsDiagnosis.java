@@ -4,6 +4,7 @@ import static dev.quorate.app.adoption.AdoptionErrors.badInput;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.certs.HandshakeProbe;
 import dev.quorate.certs.HandshakeResult;
@@ -61,7 +62,7 @@ final class TlsDiagnosis {
             throw badInput(
                     ErrorCode.CREDENTIALS_INVALID,
                     "cannot read the TLS files: " + e.getMessage(),
-                    "run the same command again");
+                    Remedy.check("run the same command again"));
         }
         if (diagnosis.client.isPresent()) {
             diagnosis.requireValid(
@@ -101,8 +102,9 @@ final class TlsDiagnosis {
                         ErrorCode.TLS_FAILED,
                         "%s expects TLS, but the endpoint uses http://: %s"
                                 .formatted(endpoint, error),
-                        "use --endpoints https://%s with --cacert, and with --cert and --key if etcd requires them"
-                                .formatted(endpoint));
+                        Remedy.check(
+                                "use --endpoints https://%s with --cacert, and with --cert and --key if etcd requires them"
+                                        .formatted(endpoint)));
             }
             return;
         }
@@ -116,7 +118,7 @@ final class TlsDiagnosis {
                             ErrorCode.TLS_FAILED,
                             "%s does not use TLS, but the endpoint uses https://: %s"
                                     .formatted(endpoint, error),
-                            "use --endpoints http://" + endpoint);
+                            Remedy.check("use --endpoints http://" + endpoint));
                 }
             }
             case HandshakeResult.Completed _,
@@ -147,7 +149,7 @@ final class TlsDiagnosis {
                     ErrorCode.TLS_FAILED,
                     "%s is not valid for %s, only for %s: %s"
                             .formatted(subject, endpoint.address(), Tls.hosts(served), reason),
-                    "use a name or address from the certificate in --endpoints");
+                    Remedy.check("use a name or address from the certificate in --endpoints"));
         }
         return badInput(
                 ErrorCode.TLS_FAILED,
@@ -159,7 +161,8 @@ final class TlsDiagnosis {
                                         .orElse("a CA that this machine trusts"),
                                 served.getIssuerX500Principal(),
                                 reason),
-                "pass etcd's CA with --cacert  # with kubeadm: /etc/kubernetes/pki/etcd/ca.crt");
+                Remedy.check("pass etcd's CA with --cacert")
+                        .comment("with kubeadm: /etc/kubernetes/pki/etcd/ca.crt"));
     }
 
     private OperatorException rejected(Endpoint endpoint, String reason) {
@@ -167,7 +170,7 @@ final class TlsDiagnosis {
             return badInput(
                     ErrorCode.TLS_FAILED,
                     "%s requires a client certificate: %s".formatted(endpoint, reason),
-                    "add --cert FILE --key FILE");
+                    Remedy.check("add --cert FILE --key FILE"));
         }
         return badInput(
                 ErrorCode.TLS_FAILED,
@@ -177,8 +180,9 @@ final class TlsDiagnosis {
                                 spec.client().orElseThrow().certFile(),
                                 client.get().getIssuerX500Principal(),
                                 reason),
-                "use a certificate for client authentication from the CA in etcd's"
-                        + " --trusted-ca-file");
+                Remedy.check(
+                        "use a certificate for client authentication from the CA in etcd's"
+                                + " --trusted-ca-file"));
     }
 
     private void requireValid(String subject, X509Certificate certificate) {
@@ -190,7 +194,8 @@ final class TlsDiagnosis {
                     now.isAfter(end)
                             ? "%s expired at %s".formatted(subject, Text.time(end))
                             : "%s is not valid before %s".formatted(subject, Text.time(start)),
-                    "check this machine's clock; if it is correct, renew the certificate");
+                    Remedy.check(
+                            "check this machine's clock; if it is correct, renew the certificate"));
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.app.automation;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.rules.StoreRules;
 
@@ -13,7 +14,7 @@ import java.util.Optional;
 /// @param problem why the store is unreachable; empty if it is reachable
 /// @param remedy present if checking the store again does not show the remedy
 public record StoreProbeResult(
-        Optional<String> problem, Optional<Duration> clockAhead, Optional<String> remedy) {
+        Optional<String> problem, Optional<Duration> clockAhead, Optional<Remedy> remedy) {
     public StoreProbeResult(Optional<String> problem, Optional<Duration> clockAhead) {
         this(problem, clockAhead, Optional.empty());
     }

@@ -3,6 +3,7 @@ package dev.quorate.app.backup;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -58,9 +59,10 @@ public record BackupScope(
         HistoryChoice choice)
         implements AutoCloseable {
     /// The remedy for a key that is not trusted.
-    public static final String TRUST_REMEDY =
-            "run the same command with --trust FINGERPRINT  # from your copy of the runbook, or"
-                    + " from cluster adopt";
+    public static final Remedy TRUST_REMEDY =
+            Remedy.repeat()
+                    .with("--trust", "FINGERPRINT")
+                    .comment("from your copy of the runbook, or from cluster adopt");
 
     /// Opens the repository in the cluster's configured store.
     public static BackupScope openConfigured(StoreOpener stores, Cluster cluster)

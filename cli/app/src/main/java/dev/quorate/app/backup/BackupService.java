@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
@@ -23,7 +24,6 @@ import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
-import dev.quorate.ShellText;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.certs.VerifyingKey;
@@ -220,8 +220,9 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             throw ErrorCode.SIGNER_NOT_KNOWN.error(
                     problem.get(),
                     "Nothing was downloaded.",
-                    "quorate backup list -c %s  # shows the signer of each backup"
-                            .formatted(scope.name()));
+                    Subcommand.BACKUP_LIST
+                            .on(scope.name())
+                            .comment("shows the signer of each backup"));
         }
     }
 
@@ -264,14 +265,10 @@ public record BackupService(InstantSource clock, BackupScope scope) {
                                 "The backup is released in the backup store, but not in the"
                                         + " secondary store.")
                         .withRemedy(
-                                "quorate backup release %s -c %s%s"
-                                        .formatted(
-                                                backup.id(),
-                                                scope.name(),
-                                                ShellText.arguments(
-                                                        scope.secondary()
-                                                                .orElseThrow()
-                                                                .arguments())));
+                                Subcommand.BACKUP_RELEASE
+                                        .on(scope.name())
+                                        .with(backup.id())
+                                        .withAll(scope.secondary().orElseThrow().arguments()));
             }
         }
         return new HoldState(backup.id().toString(), false, held);
@@ -300,15 +297,17 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             throw ErrorCode.HISTORY_FORKED.error(
                     "cannot choose a branch yet: no backup has recorded the fork",
                     "Nothing was changed. Restores can select a branch with --branch.",
-                    "quorate backup now -c %1$s  # a running daemon records it within a minute\nquorate backup window -c %1$s"
-                            .formatted(scope.name()));
+                    Subcommand.BACKUP_NOW
+                            .on(scope.name())
+                            .comment("a running daemon records it within a minute")
+                            .then(Subcommand.BACKUP_WINDOW.on(scope.name())));
         }
         var branch = branches.named(id);
         if (branches.rivalsOf(branch).isEmpty()) {
             throw ErrorCode.USAGE.error(
                     "lineage %s has not forked, so there is nothing to choose".formatted(id),
                     "Nothing was changed.",
-                    "quorate backup window -c " + scope.name());
+                    Subcommand.BACKUP_WINDOW.on(scope.name()));
         }
         var own = scope.ownLineage();
         return new Choice(
@@ -327,7 +326,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             throw ErrorCode.CONFLICT.error(
                     "another choice of a branch was recorded in the meantime",
                     "This choice was not recorded.",
-                    "quorate backup window -c " + scope.name());
+                    Subcommand.BACKUP_WINDOW.on(scope.name()));
         }
         cluster.state()
                 .append(

@@ -1,6 +1,8 @@
 package dev.quorate.app.backup;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.backup.repository.BackupRepository;
@@ -56,10 +58,18 @@ public final class ControlPlaneBackup {
     }
 
     /// Returns the commands that resolve [#unprotected].
-    public static String enable(ClusterSpec spec) {
+    public static Remedy enable(ClusterSpec spec) {
         return spec.accessibleHosts().isEmpty()
-                ? "quorate cluster adopt %s --ssh USER@HOST,... --escrow-recipient AGE_KEY  # on a machine with SSH access to the nodes; AGE_KEY is from age-keygen"
-                        .formatted(spec.name())
+                ? Subcommand.CLUSTER_ADOPT
+                        .with(
+                                spec.name(),
+                                "--ssh",
+                                "USER@HOST,...",
+                                "--escrow-recipient",
+                                "AGE_KEY")
+                        .comment(
+                                "on a machine with SSH access to the nodes; AGE_KEY is from"
+                                        + " age-keygen")
                 : EscrowService.enable(spec.name());
     }
 

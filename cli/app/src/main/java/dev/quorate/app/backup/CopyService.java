@@ -2,11 +2,12 @@ package dev.quorate.app.backup;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.copy.RepositoryCopy;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
@@ -41,7 +42,7 @@ public record CopyService(BackupScope scope, InstantSource clock) {
             List<String> problems) {}
 
     /// Returns the command that copies a cluster's backups from one store to another.
-    public static String command(String cluster, StoreAddress from, StoreAddress to) {
+    public static Remedy command(String cluster, StoreAddress from, StoreAddress to) {
         var target =
                 to.arguments().stream()
                         .map(word ->
@@ -50,10 +51,10 @@ public record CopyService(BackupScope scope, InstantSource clock) {
                                     case "--s3-profile" -> "--to-profile";
                                     default -> word.replaceFirst("^--s3-", "--to-s3-");
                                 });
-        return "quorate backup copy -c "
-                + cluster
-                + ShellText.arguments(from.arguments())
-                + ShellText.arguments(target.toList());
+        return Subcommand.BACKUP_COPY
+                .on(cluster)
+                .withAll(from.arguments())
+                .withAll(target.toList());
     }
 
     /// Copies for a user, and creates the target if it is a directory.
@@ -159,8 +160,10 @@ public record CopyService(BackupScope scope, InstantSource clock) {
             throw failed.withProblem("cannot copy to %s: %s".formatted(to, failed.problem()))
                     .withUnchanged("Nothing was copied.")
                     .withRemedy(
-                            "quorate backup list -c %s%s  # tests access to the target"
-                                    .formatted(scope.name(), ShellText.arguments(to.arguments())));
+                            Subcommand.BACKUP_LIST
+                                    .on(scope.name())
+                                    .withAll(to.arguments())
+                                    .comment("tests access to the target"));
         }
     }
 
@@ -168,6 +171,7 @@ public record CopyService(BackupScope scope, InstantSource clock) {
         return ErrorCode.USAGE.error(
                 problem,
                 "Nothing was copied.",
-                "name another store with --to file:///DIR or --to s3://BUCKET/PREFIX");
+                Remedy.check(
+                        "name another store with --to file:///DIR or --to s3://BUCKET/PREFIX"));
     }
 }

@@ -1,13 +1,15 @@
 package dev.quorate.app.backup;
 
-import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.KeyText;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.MassDeletion;
-import dev.quorate.ShellText;
 import dev.quorate.manager.spec.value.DnsLabel;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /// A burst of deletions under one prefix, with the commands that undo it.
 ///
@@ -24,40 +26,46 @@ public record DeletionBurst(
         Instant from,
         Instant until,
         boolean timed,
-        String restoreAll,
-        String restoreKeys) {
+        Remedy restoreAll,
+        Remedy restoreKeys) {
     /// Describes a burst.
     ///
     /// @param clusterExists whether the keys can be restored into the original cluster
     /// @param onServers whether the hosts of a new cluster are for the operator to choose
     /// @param severalLineages whether a revision is ambiguous without its lineage
-    /// @param options appended to the restore commands; empty or starting with a space
+    /// @param options appended to the restore commands
     public static DeletionBurst of(
             MassDeletion burst,
             String cluster,
             boolean clusterExists,
             boolean onServers,
             boolean severalLineages,
-            String options) {
+            List<String> options) {
         var prefix = KeyText.of(burst.prefix());
         var target = (severalLineages ? burst.lineage() + "@" : "") + burst.revisionBefore();
-        var restoreAll =
+        Remedy restoreAll =
                 onServers
-                        ? "quorate restore plan -c %s --to-revision %s".formatted(cluster, target)
-                        : "quorate restore run -c %s --to-revision %s --as %s --local 1"
-                                .formatted(
-                                        cluster, target, DnsLabel.withSuffix(cluster, "-before"));
+                        ? Subcommand.RESTORE_PLAN.on(cluster).with("--to-revision", target)
+                        : Subcommand.RESTORE_RUN
+                                .on(cluster)
+                                .with("--to-revision", target)
+                                .with(
+                                        "--as",
+                                        DnsLabel.withSuffix(cluster, "-before"),
+                                        "--local",
+                                        1);
         var keys =
                 burst.deletions() == 1
                         ? new KeyScope.Key(burst.prefix())
                         : new KeyScope.Prefix(burst.prefix());
-        var restoreKeys =
-                "quorate restore keys -c %s%s --to-revision %s%s"
-                        .formatted(
-                                cluster,
-                                ShellText.arguments(keys.option()),
-                                target,
-                                clusterExists ? " --into " + cluster : "");
+        Remedy restoreKeys =
+                Subcommand.RESTORE_KEYS
+                        .on(cluster)
+                        .withAll(keys.option())
+                        .with("--to-revision", target);
+        if (clusterExists) {
+            restoreKeys = restoreKeys.with("--into", cluster);
+        }
         return new DeletionBurst(
                 burst.lineage().text(),
                 prefix,
@@ -69,8 +77,8 @@ public record DeletionBurst(
                 burst.from(),
                 burst.until(),
                 burst.timed(),
-                restoreAll + options,
-                restoreKeys + options);
+                restoreAll.withAll(options),
+                restoreKeys.withAll(options));
     }
 
     /// Returns whether the prefix covers keys that an API server uses.

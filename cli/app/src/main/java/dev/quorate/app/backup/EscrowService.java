@@ -1,6 +1,8 @@
 package dev.quorate.app.backup;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
@@ -29,9 +31,10 @@ public record EscrowService(
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     /// Returns the commands that enable the escrow of a managed cluster.
-    public static String enable(String cluster) {
-        return "age-keygen -o recovery.txt  # prints AGE_KEY; keep the file on another machine\n"
-                + "quorate cluster apply -c %s --escrow-recipient AGE_KEY".formatted(cluster);
+    public static Remedy enable(String cluster) {
+        return Remedy.shell("age-keygen -o recovery.txt")
+                .comment("prints AGE_KEY; keep the file on another machine")
+                .then(Subcommand.CLUSTER_APPLY.on(cluster).with("--escrow-recipient", "AGE_KEY"));
     }
 
     /// Returns whether the loss of this machine would leave members on servers without a manager.
@@ -71,8 +74,9 @@ public record EscrowService(
                             "the escrow of cluster \"%s\" is outdated: %s"
                                     .formatted(name, Text.printable(problem.get())));
                     progress.next(
-                            "quorate backup now -c %s  # uploads it; the daemon also retries"
-                                    .formatted(name));
+                            Subcommand.BACKUP_NOW
+                                    .on(name)
+                                    .comment("uploads it; the daemon also retries"));
                 }
             }
         } catch (InterruptedException _) {

@@ -2,8 +2,8 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 
-import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.KeyText;
+import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 

@@ -36,11 +36,11 @@ public record KeyHistoryService(BackupScope scope) {
 
     /// Finds bursts of deletions.
     ///
-    /// @param options appended to the suggested restore commands; empty or starting with a space
+    /// @param options appended to the suggested restore commands
     public Deletions findDeletions(
             HistoryQuery query,
             MassDeletionDetector detector,
-            String options,
+            List<String> options,
             ProgressListener progress)
             throws IOException, InterruptedException {
         var timeline = search(query.deletions(), detector, progress);

@@ -2,11 +2,12 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.RevisionRange;
-import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.restore.kubernetes.IncidentDetector;
@@ -35,7 +36,7 @@ public record KubeDeletionService(BackupScope scope) {
             boolean timed,
             String lineage,
             long revisionBefore,
-            String restore) {}
+            Remedy restore) {}
 
     /// @param items oldest first
     /// @param routine the number of deletions that were left out
@@ -50,9 +51,12 @@ public record KubeDeletionService(BackupScope scope) {
             @JsonIgnore Optional<RevisionRange> newest,
             @JsonIgnore boolean kubernetes) {}
 
-    /// @param options appended to the restore commands; empty or starting with a space
+    /// @param options appended to the restore commands
     public Incidents find(
-            HistoryQuery query, ObjectDecoder decoder, String options, ProgressListener progress)
+            HistoryQuery query,
+            ObjectDecoder decoder,
+            List<String> options,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         var detector = new IncidentDetector(decoder);
         var newest = new KeyHistoryService(scope).read(query.withValues(), detector, progress);
@@ -69,17 +73,13 @@ public record KubeDeletionService(BackupScope scope) {
                             && later.add(selection)
                             && toEnd
                             && !incident.objectsFirst();
-            var target =
-                    latest
-                            ? ""
-                            : " --to-revision %s@%d"
-                                    .formatted(first.lineage(), first.revision() - 1);
-            var restore =
-                    "quorate kube restore -c "
-                            + scope.name()
-                            + ShellText.arguments(selection.arguments())
-                            + target
-                            + options;
+            Remedy restore =
+                    Subcommand.KUBE_RESTORE.on(scope.name()).withAll(selection.arguments());
+            if (!latest) {
+                restore =
+                        restore.with(
+                                "--to-revision", first.lineage() + "@" + (first.revision() - 1));
+            }
             items.addFirst(
                     new Incident(
                             summary(incident),
@@ -88,7 +88,7 @@ public record KubeDeletionService(BackupScope scope) {
                             first.timed(),
                             first.lineage().text(),
                             first.revision() - 1,
-                            restore));
+                            restore.withAll(options)));
         }
         return new Incidents(
                 items,

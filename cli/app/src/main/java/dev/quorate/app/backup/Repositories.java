@@ -2,9 +2,10 @@ package dev.quorate.app.backup;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.spec.value.DnsLabel;
@@ -58,7 +59,7 @@ public record Repositories(Clusters clusters, StoreOpener stores) {
             throw ErrorCode.USAGE.error(
                     "invalid cluster name in -c %s: %s".formatted(name, invalid.getMessage()),
                     "Nothing was attempted.",
-                    "quorate cluster list",
+                    Subcommand.CLUSTER_LIST.run(),
                     invalid);
         }
     }
@@ -105,11 +106,17 @@ public record Repositories(Clusters clusters, StoreOpener stores) {
                                 given.map(address -> " or in " + address).orElse("")),
                 given.isPresent()
                         ? managerState.clusters().isEmpty()
-                                ? "quorate backup list%s  # lists the clusters in the store"
-                                        .formatted(ShellText.arguments(given.get().arguments()))
-                                : "pass the name of a top-level folder of the store with -c"
-                        : "quorate cluster list\n"
-                                + "if the cluster exists only in a backup store, add --store"
-                                + " s3://BUCKET/PREFIX");
+                                ? Subcommand.BACKUP_LIST
+                                        .run()
+                                        .withAll(given.get().arguments())
+                                        .comment("lists the clusters in the store")
+                                : Remedy.check(
+                                        "pass the name of a top-level folder of the store with -c")
+                        : Subcommand.CLUSTER_LIST
+                                .run()
+                                .then(
+                                        Remedy.check(
+                                                "if the cluster exists only in a backup store, add"
+                                                        + " --store s3://BUCKET/PREFIX")));
     }
 }

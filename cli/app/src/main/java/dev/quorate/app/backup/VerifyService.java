@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
@@ -151,7 +152,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
     private OperatorException noBackup() {
         return ErrorCode.NO_BACKUP.error(
                 "cluster %s has no backup in %s".formatted(scope.name(), scope.address()),
-                "quorate backup now -c " + scope.name());
+                Subcommand.BACKUP_NOW.on(scope.name()));
     }
 
     private Result result(VerificationReport report) {

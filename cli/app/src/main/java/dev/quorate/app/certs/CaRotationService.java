@@ -3,6 +3,7 @@ package dev.quorate.app.certs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.certs.CaRotation.Phase;
@@ -40,7 +41,7 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
                 && (phase == Phase.NONE || phase == Phase.STARTED)) {
             requireHealthy(cluster);
         }
-        var command = first.nextCommand(cluster.name()).substring("quorate ".length());
+        var command = first.next().text() + " -c " + cluster.name();
         var broken =
                 first == Phase.STARTING || phase == Phase.FINISHING
                         ? List.<String>of()
@@ -65,8 +66,9 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
                             + (unhealthy.isEmpty()
                                     ? "no member responds"
                                     : String.join(", ", unhealthy)),
-                    "quorate cluster status -c %s  # then start or replace them"
-                            .formatted(cluster.name()));
+                    Subcommand.CLUSTER_STATUS
+                            .on(cluster.name())
+                            .comment("then start or replace them"));
         }
     }
 }

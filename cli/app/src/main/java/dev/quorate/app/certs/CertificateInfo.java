@@ -2,6 +2,8 @@ package dev.quorate.app.certs;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus;
@@ -33,7 +35,7 @@ public record CertificateInfo(
     ///
     /// @param critical whether connections that use the certificate fail
     /// @param remedy empty if there is none
-    public record Problem(boolean critical, String message, String remedy) {}
+    public record Problem(boolean critical, String message, Remedy remedy) {}
 
     /// Returns the problems of this certificate, or an empty list if it is healthy.
     public List<Problem> problems(String cluster) {
@@ -97,31 +99,30 @@ public record CertificateInfo(
                                             found.notAfter().map(Text::time).orElse("unknown")),
                             onServer
                                     ? renewal(cluster)
-                                    : "quorate member restart %s -c %s"
-                                            .formatted(status.owner(), cluster));
+                                    : Subcommand.MEMBER_RESTART.on(cluster).with(status.owner()));
             case UNTRUSTED ->
                     new Problem(
                             true,
                             "%s failed the TLS handshake: %s".formatted(label(), found.reason()),
-                            onServer ? renewal(cluster) : "");
+                            onServer ? renewal(cluster) : Remedy.NONE);
             case UNREACHABLE ->
                     new Problem(
                             false,
                             "%s was not checked: the member is unreachable (%s)"
                                     .formatted(label(), found.reason()),
-                            "");
+                            Remedy.NONE);
         };
     }
 
-    private String renewal(String cluster) {
+    private Remedy renewal(String cluster) {
         return switch (status.kind()) {
             case CA -> Phase.NONE.nextCommand(cluster);
             case PEER, SERVER ->
-                    "quorate certs renew -c %s --member %s".formatted(cluster, status.owner());
+                    Subcommand.CERTS_RENEW.on(cluster).with("--member", status.owner());
             case CLIENT ->
                     status.owner().equals(ClusterPki.OWN_CLIENT)
-                            ? "quorate certs renew -c " + cluster
-                            : "quorate certs issue %s -c %s".formatted(status.owner(), cluster);
+                            ? Subcommand.CERTS_RENEW.on(cluster)
+                            : Subcommand.CERTS_ISSUE.on(cluster).with(status.owner());
         };
     }
 
@@ -176,6 +177,6 @@ public record CertificateInfo(
             boolean usable,
             String verdict,
             String problem,
-            String remedy,
+            Remedy remedy,
             Optional<ServedCertificate> served) {}
 }

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
@@ -201,7 +203,7 @@ public record CertificateService(InstantSource clock) {
             throw ErrorCode.FILE_EXISTS.error(
                     file + " already exists",
                     "No certificate was issued and no file was changed.",
-                    "move the file, or choose another directory with --out");
+                    Remedy.check("move the file, or choose another directory with --out"));
         }
     }
 
@@ -290,13 +292,14 @@ public record CertificateService(InstantSource clock) {
         if (skipped.isEmpty()) {
             return ErrorCode.NO_SUCH_MEMBER.error(
                     "cluster %s has no member '%s'".formatted(cluster.name(), member),
-                    "quorate member list -c " + cluster.name());
+                    Subcommand.MEMBER_LIST.on(cluster.name()));
         }
         return ErrorCode.HOST_COMMAND_FAILED.error(
                 "member '%s' was not found on the hosts that responded; %s"
                         .formatted(member, String.join("; ", skipped)),
-                "quorate certs renew -c %s  # renews the members on the other hosts"
-                        .formatted(cluster.name()));
+                Subcommand.CERTS_RENEW
+                        .on(cluster.name())
+                        .comment("renews the members on the other hosts"));
     }
 
     /// A signing key that was written to a file.
@@ -306,7 +309,7 @@ public record CertificateService(InstantSource clock) {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw ErrorCode.ALREADY_EXISTS.error(
                     "%s already exists, and a signing key is never overwritten".formatted(file),
-                    "pass another file with --out");
+                    Remedy.check("pass another file with --out"));
         }
         var key = SigningKey.create();
         key.save(file);

@@ -3,6 +3,7 @@ package dev.quorate.app.certs;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.app.certs.ServedCertificate.Match;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.certs.SerialNumbers;
@@ -113,7 +114,11 @@ record ServedCertificateCheck(Cluster cluster) {
                                         : "serial " + served.serial(),
                                 served.reason().isEmpty() ? "" : " (" + served.reason() + ")"),
                 "The new certificate is on disk. The remaining certificates were not changed.",
-                "quorate certs status -c %s\nquorate member restart %s -c %s"
-                        .formatted(cluster.name(), endpoint.member(), cluster.name()));
+                Subcommand.CERTS_STATUS
+                        .on(cluster.name())
+                        .then(
+                                Subcommand.MEMBER_RESTART
+                                        .on(cluster.name())
+                                        .with(endpoint.member())));
     }
 }

@@ -3,6 +3,8 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
@@ -305,7 +307,7 @@ public record ChangeService(
                     "member %s of cluster \"%s\" was replaced after this plan was made"
                             .formatted(member, cluster.name()),
                     "Nothing was changed by this command.",
-                    "quorate member list -c " + cluster.name());
+                    Subcommand.MEMBER_LIST.on(cluster.name()));
         }
     }
 
@@ -318,7 +320,7 @@ public record ChangeService(
                     "the spec of cluster \"%s\" changed after this plan was made"
                             .formatted(cluster.name()),
                     "Nothing was changed by this command.",
-                    "run the same command again to get a new plan");
+                    Remedy.check("run the same command again to get a new plan"));
         }
     }
 }

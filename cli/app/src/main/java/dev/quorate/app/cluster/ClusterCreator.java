@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
@@ -12,7 +13,6 @@ import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.ShellText;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
@@ -224,8 +224,7 @@ public record ClusterCreator(
         if (name != null && !spec.name().equals(name)) {
             throw ErrorCode.USAGE.error(
                     "%s describes cluster \"%s\", not \"%s\"".formatted(file, spec.name(), name),
-                    "quorate cluster create %s -f %s"
-                            .formatted(spec.name(), ShellText.quoted(file.toString())));
+                    Subcommand.CLUSTER_CREATE.with(spec.name(), "-f", file.toString()));
         }
         return spec;
     }

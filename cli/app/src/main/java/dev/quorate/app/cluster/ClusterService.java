@@ -1,10 +1,11 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.status.OutdatedSpec;
-import dev.quorate.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
@@ -115,7 +116,7 @@ public record ClusterService(
                                 ErrorCode.NO_LEADER.error(
                                         "cannot transfer leadership: the healthy voters report no"
                                                 + " common leader",
-                                        "quorate cluster status -c " + cluster.name()));
+                                        Subcommand.CLUSTER_STATUS.on(cluster.name())));
         var target =
                 Optional.ofNullable(member)
                         .map(name -> MemberHosts.member(view, name, cluster.name()).member().id());

@@ -2,6 +2,7 @@ package dev.quorate.app.cluster;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.Journal.Operation;
@@ -29,7 +30,7 @@ public record HistoryItem(
         boolean closed,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> closedAt,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) String code,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) String remedy,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Remedy remedy,
         String result,
         long stepsDone,
         List<Entry> entries) {
@@ -71,7 +72,7 @@ public record HistoryItem(
                 operation.closed(),
                 Optional.empty(),
                 "",
-                "",
+                Remedy.NONE,
                 operation.result(),
                 operation.stepsDone(),
                 entries);

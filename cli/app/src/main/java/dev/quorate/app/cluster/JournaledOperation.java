@@ -2,6 +2,8 @@ package dev.quorate.app.cluster;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.state.Journal.Operation;
 
@@ -47,13 +49,13 @@ public record JournaledOperation(String cluster, Operation operation, boolean lo
     }
 
     /// Returns the command that resumes the operation after an interruption.
-    public String resumeCommand() {
+    public Remedy resumeCommand() {
         if (!operation.planned()) {
-            return "quorate " + operation.command();
+            return Remedy.rerun(operation.command());
         }
         return switch (operation.intent()) {
-            case Intent.Restore _, Intent.Destroy _ -> "quorate " + operation.command();
-            case Intent.Repair _ -> "quorate cluster apply -c " + cluster;
+            case Intent.Restore _, Intent.Destroy _ -> Remedy.rerun(operation.command());
+            case Intent.Repair _ -> Subcommand.CLUSTER_APPLY.on(cluster);
             case Intent.Create _,
                     Intent.Reconcile _,
                     Intent.Replace _,
@@ -67,7 +69,7 @@ public record JournaledOperation(String cluster, Operation operation, boolean lo
                     Intent.Renew _,
                     Intent.Defragment _,
                     Intent.MoveLeader _ ->
-                    "quorate ops resume " + operation.id();
+                    Subcommand.OPS_RESUME.with(operation.id());
         };
     }
 

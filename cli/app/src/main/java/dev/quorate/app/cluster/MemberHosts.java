@@ -3,6 +3,8 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.HostInspection;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.Cluster;
@@ -152,8 +154,9 @@ public final class MemberHosts {
             throw ErrorCode.STALE_VIEW.error(
                     "cannot confirm the member list of cluster \"%s\": no quorum read succeeded"
                             .formatted(cluster),
-                    "quorate cluster apply -c %s  # bring the unhealthy members back"
-                            .formatted(cluster));
+                    Subcommand.CLUSTER_APPLY
+                            .on(cluster)
+                            .comment("bring the unhealthy members back"));
         }
         return view.voters().size();
     }
@@ -164,7 +167,7 @@ public final class MemberHosts {
             throw ErrorCode.USAGE.error(
                     "host \"%s\" is not in the spec of cluster \"%s\""
                             .formatted(host, cluster.name()),
-                    "choose one of the hosts in " + cluster.state().specFile());
+                    Remedy.check("choose one of the hosts in " + cluster.state().specFile()));
         }
     }
 
@@ -179,8 +182,8 @@ public final class MemberHosts {
                             "cannot check whether host %s is free: %s"
                                     .formatted(host, at.inspectionError()),
                             at.spec().local()
-                                    ? "quorate cluster status -c " + cluster
-                                    : "quorate host check -c " + cluster)
+                                    ? Subcommand.CLUSTER_STATUS.on(cluster)
+                                    : Subcommand.HOST_CHECK.on(cluster))
                     .as(Failure.REFUSED);
         }
         if (!at.vacant()) {
@@ -200,8 +203,9 @@ public final class MemberHosts {
     private static OperatorException occupied(String host, String cause, String cluster) {
         return ErrorCode.HOST_OCCUPIED.error(
                 "host %s is not free: %s".formatted(host, cause),
-                "quorate member list -c %s  # then choose another host, or name none"
-                        .formatted(cluster));
+                Subcommand.MEMBER_LIST
+                        .on(cluster)
+                        .comment("then choose another host, or name none"));
     }
 
     private static String occupant(HostView at) {
@@ -217,12 +221,12 @@ public final class MemberHosts {
     static OperatorException unreachable(String cluster) {
         return ErrorCode.CLUSTER_UNREACHABLE.error(
                 "cannot get the member list of cluster \"%s\" from any member".formatted(cluster),
-                "quorate cluster status -c " + cluster);
+                Subcommand.CLUSTER_STATUS.on(cluster));
     }
 
     private static OperatorException unknown(String text, String cluster) {
         return ErrorCode.NO_SUCH_MEMBER.error(
                 "cluster \"%s\" has no member \"%s\"".formatted(cluster, text),
-                "quorate member list -c " + cluster);
+                Subcommand.MEMBER_LIST.on(cluster));
     }
 }

@@ -1,6 +1,8 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.manager.control.Cluster;
@@ -127,7 +129,7 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
             throw ErrorCode.TOO_MANY_VOTERS.error(
                     "cannot add a member: cluster \"%s\" has %d voters and the maximum is %d"
                             .formatted(cluster.name(), voters, VOTERS_MAX),
-                    "quorate member list -c " + cluster.name());
+                    Subcommand.MEMBER_LIST.on(cluster.name()));
         }
         if (host != null) {
             MemberHosts.requireVacant(view, host, cluster.name());
@@ -188,8 +190,8 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
                 throw ErrorCode.UNFINISHED.error(
                         "cannot replace %s on host %s: an unfinished replacement was started without that host"
                                 .formatted(member, host),
-                        "quorate %s  # finish it first"
-                                .formatted(replaceCommand(cluster, member, interrupted.onto())));
+                        Remedy.rerun(replaceCommand(cluster, member, interrupted.onto()))
+                                .comment("finish it first"));
             }
             return changes.plan(cluster, interrupted, command);
         }

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
@@ -72,7 +74,7 @@ public record OperationService(Clusters clusters, ChangeService changes) {
             throw ErrorCode.NOT_FOUND.error(
                     "operation \"%s\" not found in %s"
                             .formatted(id, clusters.managerState().stateStore().location("")),
-                    "quorate ops list --all");
+                    Subcommand.OPS_LIST.with("--all"));
         }
         return found.get();
     }
@@ -85,7 +87,7 @@ public record OperationService(Clusters clusters, ChangeService changes) {
             throw notResumable(
                     id,
                     "it has already finished (%s)".formatted(found.operation().result()),
-                    "quorate ops show " + id);
+                    Subcommand.OPS_SHOW.with(id));
         }
         if (!found.operation().planned()) {
             throw notResumable(
@@ -118,8 +120,9 @@ public record OperationService(Clusters clusters, ChangeService changes) {
                     throw notResumable(
                             id,
                             "it is an automatic repair, which the daemon resumes",
-                            "quorate daemon run\n%s  # or repair the cluster now"
-                                    .formatted(found.resumeCommand()));
+                            Subcommand.DAEMON_RUN
+                                    .run()
+                                    .or(found.resumeCommand().comment("repair the cluster now")));
             case Intent.Create _,
                     Intent.Reconcile _,
                     Intent.Replace _,
@@ -165,7 +168,7 @@ public record OperationService(Clusters clusters, ChangeService changes) {
         return all;
     }
 
-    private static OperatorException notResumable(String id, String cause, String remedy) {
+    private static OperatorException notResumable(String id, String cause, Remedy remedy) {
         return ErrorCode.NOT_APPLICABLE.error(
                 "cannot resume operation %s: %s".formatted(id, cause), remedy);
     }

@@ -2,6 +2,8 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.QuarantinedData;
@@ -72,7 +74,7 @@ public record QuarantineService(InstantSource clock) {
                                 ErrorCode.NOT_FOUND.error(
                                         "cluster \"%s\" has no host \"%s\""
                                                 .formatted(cluster.name(), host),
-                                        "quorate member quarantine list -c " + cluster.name()));
+                                        Subcommand.MEMBER_QUARANTINE_LIST.on(cluster.name())));
         return new PurgePlan(cluster, found, name);
     }
 
@@ -90,7 +92,7 @@ public record QuarantineService(InstantSource clock) {
             throw ErrorCode.NOT_FOUND.error(
                     "host %s has no quarantined data \"%s\""
                             .formatted(plan.host().name(), plan.name()),
-                    "quorate member quarantine list -c " + plan.cluster().name());
+                    Subcommand.MEMBER_QUARANTINE_LIST.on(plan.cluster().name()));
         }
     }
 
@@ -128,9 +130,10 @@ public record QuarantineService(InstantSource clock) {
                                 "cannot write the lock file in %s: %s"
                                         .formatted(directory, message),
                                 "Nothing was deleted.",
-                                "free a few kilobytes on that disk, for example with `journalctl"
-                                        + " --vacuum-size=50M`\n"
-                                        + "then run the same command again",
+                                Remedy.check(
+                                                "free a few kilobytes on that disk, for example"
+                                                        + " with `journalctl --vacuum-size=50M`")
+                                        .then(Remedy.RETRY),
                                 failure));
     }
 }

@@ -3,6 +3,8 @@ package dev.quorate.app.cluster;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Errors;
@@ -50,8 +52,14 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
                         "etcd does not support an upgrade from 3.4 to 3.5 while authentication is"
                                 + " enabled",
                         "No member was changed.",
-                        "quorate etcdctl -c %1$s -- auth disable\nquorate %2$s\nquorate etcdctl -c %1$s -- auth enable"
-                                .formatted(cluster.name(), plan.command()));
+                        Subcommand.ETCDCTL
+                                .on(cluster.name())
+                                .with("--", "auth", "disable")
+                                .then(Remedy.rerun(plan.command()))
+                                .then(
+                                        Subcommand.ETCDCTL
+                                                .on(cluster.name())
+                                                .with("--", "auth", "enable")));
             }
         }
         var request =
@@ -94,7 +102,7 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
                 progress.warning(
                         "there is no backup with the new version yet: "
                                 + Errors.toOperatorException(failed).problem());
-                progress.next("quorate backup now -c " + cluster.name());
+                progress.next(Subcommand.BACKUP_NOW.on(cluster.name()));
             }
         }
         return result;
@@ -122,7 +130,7 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
                                         .formatted(host.name(), Text.printable(problem.get())),
                                 "No member was changed.",
                                 RestoreSuggestion.latest(cluster.spec())
-                                        + "  # a restore keeps only v3 data");
+                                        .comment("a restore keeps only v3 data"));
                     }
                 }
                 cluster.hosts().install(host.spec(), from);
@@ -160,13 +168,16 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
             var undo =
                     rollout.upgrade()
                             ? UpgradePath.command(cluster.name(), rollout.from().version())
-                            : "quorate cluster apply -c " + cluster.name();
+                            : Subcommand.CLUSTER_APPLY.on(cluster.name());
             return failure.code()
                     .error(
                             failure.problem(),
                             "The previous spec is stored again. No further member was restarted.",
-                            "%s\n%s  # also rolls back members that were restarted earlier"
-                                    .formatted(failure.remedy(), undo))
+                            failure.remedy()
+                                    .then(
+                                            undo.comment(
+                                                    "also rolls back members that were restarted"
+                                                            + " earlier")))
                     .as(Failure.FAILED);
         }
         if (failure.changedNothing() && failure.code() != ErrorCode.LOCK_LOST) {

@@ -1,10 +1,12 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.ShellText;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
@@ -120,8 +122,10 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
                             ErrorCode.VOTERS_DOWN,
                             "cannot change the etcd version while %s is down"
                                     .formatted(start.member()),
-                            "quorate member start %s -c %s\nquorate %s"
-                                    .formatted(start.member(), cluster.name(), command)));
+                            Subcommand.MEMBER_START
+                                    .on(cluster.name())
+                                    .with(start.member())
+                                    .then(Remedy.rerun(command))));
         }
         return plan;
     }
@@ -160,12 +164,13 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
                                 ErrorCode.UNFINISHED,
                                 "cannot %s while some members run etcd %s and others %s"
                                         .formatted(action, versions.first(), versions.last()),
-                                "%s\n%s  # or move all members to the older version"
-                                        .formatted(
+                                UpgradePath.command(cluster.name(), versions.last())
+                                        .or(
                                                 UpgradePath.command(
-                                                        cluster.name(), versions.last()),
-                                                UpgradePath.command(
-                                                        cluster.name(), versions.first()))));
+                                                                cluster.name(), versions.first())
+                                                        .comment(
+                                                                "move all members to the older"
+                                                                        + " version"))));
     }
 
     /// Also finds the target's binaries, so that a version that does not exist fails here.
@@ -198,10 +203,11 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
                                                                                 known.remedyFor(
                                                                                         flag)))
                                                         .collect(Collectors.joining())),
-                                "quorate cluster apply -f FILE -c %s  # after changing spec.etcd.flags in FILE\n%s"
-                                        .formatted(
-                                                spec.name(),
-                                                UpgradePath.command(spec.name(), target))));
+                                Subcommand.CLUSTER_APPLY
+                                        .on(spec.name())
+                                        .with("-f", "FILE")
+                                        .comment("after changing spec.etcd.flags in FILE")
+                                        .then(UpgradePath.command(spec.name(), target))));
     }
 
     private static Optional<Refuse> lowDiskSpace(Cluster cluster, ClusterView view)
@@ -223,8 +229,11 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
                                                 host.name(),
                                                 Text.size(free),
                                                 Text.size(needed)),
-                                "free disk space, then run the same command again\nquorate member quarantine list -c %s  # quarantined data uses space"
-                                        .formatted(cluster.name())));
+                                Remedy.check("free disk space, then run the same command again")
+                                        .then(
+                                                Subcommand.MEMBER_QUARANTINE_LIST
+                                                        .on(cluster.name())
+                                                        .comment("quarantined data uses space"))));
             }
         }
         return Optional.empty();

@@ -2,13 +2,14 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.host.HostsCheck;
 import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
-import dev.quorate.ShellText;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.UpgradePath;
@@ -45,8 +46,9 @@ public record SpecLoader(
         if (!spec.can(Capability.PROVISION)) {
             throw notApplicable(
                     "%s describes an external cluster, which Quorate cannot create".formatted(file),
-                    "use --to-file instead, and restore the file as `quorate dr runbook`"
-                            + " describes");
+                    Remedy.check(
+                            "use --to-file instead, and restore the file as `quorate dr runbook`"
+                                    + " describes"));
         }
         return spec.requireManaged();
     }
@@ -79,15 +81,14 @@ public record SpecLoader(
             throw notApplicable(
                     "%s describes cluster \"%s\", not \"%s\""
                             .formatted(file, desired.name(), current.name()),
-                    "quorate cluster plan -c %s -f %s"
-                            .formatted(desired.name(), ShellText.quoted(file.toString())));
+                    Subcommand.CLUSTER_PLAN.on(desired.name()).with("-f", file.toString()));
         }
         if (!desired.mode().equals(current.mode())) {
             throw notApplicable(
                     "cannot switch between a managed and an external cluster: %s must %s spec.external"
                             .formatted(
                                     file, cluster.can(Capability.PROVISION) ? "not have" : "have"),
-                    "start from a copy of " + cluster.state().specFile());
+                    Remedy.check("start from a copy of " + cluster.state().specFile()));
         }
 
         if (cluster.can(Capability.PROVISION)) {
@@ -125,8 +126,11 @@ public record SpecLoader(
             throw notApplicable(
                     "%s changes hosts that have members: %s"
                             .formatted(file, String.join(", ", changed)),
-                    "copy these hosts unchanged from %s\nto move a member, remove its host from the file and add another host with a new name"
-                            .formatted(cluster.state().specFile()));
+                    Remedy.check("copy these hosts unchanged from " + cluster.state().specFile())
+                            .then(
+                                    Remedy.check(
+                                            "to move a member, remove its host from the file and"
+                                                    + " add another host with a new name")));
         }
         return desired.withHosts(hosts);
     }
@@ -161,7 +165,7 @@ public record SpecLoader(
                         .isPresent();
     }
 
-    private static OperatorException notApplicable(String problem, String remedy) {
+    private static OperatorException notApplicable(String problem, Remedy remedy) {
         return ErrorCode.SPEC_NOT_APPLICABLE.error(problem, remedy);
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
@@ -74,7 +75,7 @@ public record Doctor(Clusters clusters, Machine machine, PortChooser ports, Inst
                     CheckStatus.FAILED,
                     failure.problem(),
                     "loads",
-                    failure.remedy().lines().findFirst().orElseThrow());
+                    failure.remedy().first());
         }
     }
 
@@ -101,7 +102,7 @@ public record Doctor(Clusters clusters, Machine machine, PortChooser ports, Inst
                         CheckStatus.WARNING,
                         "not listed in " + PROCESS_LIMITS,
                         "",
-                        "ulimit -n  # shows the limit");
+                        Remedy.shell("ulimit -n").comment("shows the limit"));
     }
 
     private boolean present(String program) {

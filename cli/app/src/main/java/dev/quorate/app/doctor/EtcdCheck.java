@@ -1,6 +1,7 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.manager.release.install.EtcdReleases;
@@ -16,7 +17,7 @@ final class EtcdCheck {
         var version = EtcdVersion.DEFAULT;
         var check = "etcd";
         var limit = version + " installed";
-        var remedy = "quorate etcd install " + version;
+        var remedy = Subcommand.ETCD_INSTALL.with(version);
         try {
             var found = releases.find(version);
             if (found.isEmpty()) {

@@ -1,6 +1,7 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.FsyncLatency;
@@ -58,7 +59,7 @@ final class StateDirectoryCheck {
                             CheckStatus.FAILED,
                             String.valueOf(refused.getMessage()),
                             "writable",
-                            "check the disk, or move QUORATE_HOME"));
+                            Remedy.check("check the disk, or move QUORATE_HOME")));
         }
     }
 
@@ -73,7 +74,7 @@ final class StateDirectoryCheck {
                                     ? ": not writable"
                                     : ": not a directory"),
                     limit,
-                    "set QUORATE_HOME to a directory you own");
+                    Remedy.check("set QUORATE_HOME to a directory you own"));
         }
         if (!existing.equals(stateRoot)) {
             return CheckResult.ok("state directory", stateRoot + ": created on first use", limit);
@@ -97,7 +98,7 @@ final class StateDirectoryCheck {
                         CheckStatus.WARNING,
                         stateRoot + ": " + mode,
                         limit,
-                        "chmod 700 " + stateRoot);
+                        Remedy.shell("chmod 700 " + stateRoot));
     }
 
     private Duration skew(Path existing) throws IOException {

@@ -1,6 +1,7 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
@@ -56,10 +57,13 @@ final class StoreCheck {
                             found.text(),
                             EXPECTED,
                             found.level() == StoreProtection.Level.UNKNOWN
-                                    ? "check the credentials, and grant s3:GetBucketVersioning and"
-                                            + " s3:GetBucketObjectLockConfiguration"
-                                    : "enable Object Lock with a default retention; see"
-                                            + " docs/guide/ransomware.md");
+                                    ? Remedy.check(
+                                            "check the credentials, and grant"
+                                                    + " s3:GetBucketVersioning and"
+                                                    + " s3:GetBucketObjectLockConfiguration")
+                                    : Remedy.check(
+                                            "enable Object Lock with a default retention; see"
+                                                    + " docs/guide/ransomware.md"));
         } catch (OperatorException | IOException failed) {
             var error = Errors.toOperatorException(failed);
             return new CheckResult(

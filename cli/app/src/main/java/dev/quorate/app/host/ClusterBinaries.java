@@ -3,6 +3,8 @@ package dev.quorate.app.host;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.EtcdReleaseService;
@@ -52,12 +54,16 @@ public record ClusterBinaries(Clusters clusters, EtcdInstaller installer, Machin
         } catch (OperatorException unavailable) {
             return copied(cluster, version)
                     .orElseThrow(() ->
-                            machine.container()
-                                    ? unavailable
-                                    : unavailable.withRemedy(
-                                            "%s\nquorate etcd copy -c %s  # instead, from a running member"
-                                                    .formatted(
-                                                            unavailable.remedy(), cluster.name())));
+                            unavailable.withRemedy(
+                                    unavailable
+                                            .remedy()
+                                            .then(
+                                                    Subcommand.ETCD_COPY
+                                                            .on(cluster.name())
+                                                            .comment(
+                                                                    "instead, from a running"
+                                                                            + " member")
+                                                            .inContainer(Remedy.NONE))));
         }
     }
 
@@ -88,7 +94,7 @@ public record ClusterBinaries(Clusters clusters, EtcdInstaller installer, Machin
                 throw ErrorCode.NOT_APPLICABLE.error(
                         "cluster \"%s\" runs binaries that Quorate has installed"
                                 .formatted(cluster.name()),
-                        "quorate etcd install " + cluster.managedSpec().version());
+                        Subcommand.ETCD_INSTALL.with(cluster.managedSpec().version()));
             }
             return EtcdReleaseService.installed(copyFromMember(cluster, progress));
         }
@@ -106,7 +112,9 @@ public record ClusterBinaries(Clusters clusters, EtcdInstaller installer, Machin
                             .orElseThrow(() -> new IOException("etcd reports an unknown version"));
             var endpoint = member.endpoint();
             for (var host : hosts(cluster, endpoint.address())) {
-                var node = new SshConnection(host, clusters.sshRoot(), "-c " + cluster.name());
+                var node =
+                        new SshConnection(
+                                host, clusters.sshRoot(), Subcommand.HOST_TRUST.on(cluster.name()));
                 var process = new ServingProcess(node, endpoint.address(), endpoint.port());
                 var place = host.local() ? "this machine" : host.name();
                 try (var _ = progress.task("Copying etcd from " + place)) {
@@ -140,7 +148,9 @@ public record ClusterBinaries(Clusters clusters, EtcdInstaller installer, Machin
                                                 + " spec"
                                         : String.join("; ", reasons)),
                 "Nothing was installed or run.",
-                "quorate etcd install VERSION --from FILE  # an official release archive");
+                Subcommand.ETCD_INSTALL
+                        .with("VERSION", "--from", "FILE")
+                        .comment("an official release archive"));
     }
 
     /// Returns the hosts that may have a member's address.

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
@@ -19,11 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Reads the SSH host keys of servers and records them as trusted.
 ///
-/// @param option selects these hosts in a `host trust` command
-public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) {
+/// @param command the `host trust` command for these hosts
+public record HostTrust(Clusters clusters, List<HostSpec> hosts, Remedy command) {
     /// How the key that a host presents compares with the recorded keys.
     public enum Status {
         TRUSTED,
@@ -44,7 +46,7 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) 
             String file,
             Optional<String> problem,
             @JsonIgnore Optional<HostKey> key,
-            @JsonIgnore String remedy) {}
+            @JsonIgnore Remedy remedy) {}
 
     /// Reads the keys of all hosts. Changes nothing.
     ///
@@ -56,27 +58,27 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) 
             if (!names.contains(name)) {
                 throw ErrorCode.NOT_FOUND.error(
                         "there is no server \"%s\"".formatted(name),
-                        "choose one of " + String.join(", ", names));
+                        Remedy.check("choose one of " + String.join(", ", names)));
             }
         }
         var items = FanOut.threads(Math.max(1, hosts.size())).map(hosts, this::scan);
         var changed = items.stream().filter(item -> item.status() == Status.CHANGED).toList();
         if (changed.stream().anyMatch(item -> !replace.contains(item.host()))) {
-            var options =
-                    changed.stream()
-                            .map(item -> " --replace " + item.host())
-                            .collect(Collectors.joining());
+            List<String> options =
+                    changed.stream().flatMap(item -> Stream.of("--replace", item.host())).toList();
             throw ErrorCode.SSH_HOST_KEY_CHANGED.error(
                     problems(changed),
                     "No key was recorded.",
-                    "quorate host trust %s%s  # only after a reinstallation; otherwise the connection may be intercepted"
-                            .formatted(option, options));
+                    command.withAll(options)
+                            .comment(
+                                    "only after a reinstallation; otherwise the connection may be"
+                                            + " intercepted"));
         }
         return items;
     }
 
     private Item scan(HostSpec host) {
-        var connection = new SshConnection(host, clusters.sshRoot(), option);
+        var connection = new SshConnection(host, clusters.sshRoot(), command);
         var file = connection.knownHosts().toString();
         try {
             var offer = HostKey.offeredBy(connection);
@@ -95,7 +97,7 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) 
                     file,
                     offer.refusal().map(OperatorException::problem),
                     Optional.of(offer),
-                    "");
+                    Remedy.NONE);
         } catch (IOException | InterruptedException e) {
             if (e instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
@@ -103,7 +105,9 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) 
             var remedy =
                     e instanceof SshException known
                             ? known.error().remedy()
-                            : "start %s, or correct its address in the spec".formatted(host.name());
+                            : Remedy.check(
+                                    "start %s, or correct its address in the spec"
+                                            .formatted(host.name()));
             return new Item(
                     host.name(),
                     Status.UNREACHABLE,
@@ -138,7 +142,7 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) 
                             item.file(),
                             Optional.empty(),
                             item.key(),
-                            ""));
+                            Remedy.NONE));
         }
         return results;
     }
@@ -176,9 +180,7 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, String option) 
                                                 String.join(
                                                         ", ",
                                                         missed.stream().map(Item::host).toList())),
-                                missed.stream()
-                                        .map(Item::remedy)
-                                        .collect(Collectors.joining("\n"))));
+                                missed.stream().map(Item::remedy).collect(Remedy.inOrder())));
     }
 
     private static String problems(List<Item> items) {

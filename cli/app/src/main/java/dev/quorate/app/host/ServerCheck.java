@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
@@ -64,12 +65,11 @@ public record ServerCheck(Clusters clusters, EtcdInstaller installer, Servers se
                                     .contains(item.result().check()));
         }
 
-        /// Returns the distinct remedies of the results with one status, one per line.
-        public String remedies(CheckStatus status) {
+        /// Returns the distinct remedies of the results with one status.
+        public Remedy remedies(CheckStatus status) {
             return with(status).stream()
                     .map(item -> item.result().remedy())
-                    .distinct()
-                    .collect(Collectors.joining("\n"));
+                    .collect(Remedy.inOrder());
         }
     }
 

@@ -4,8 +4,9 @@ import static dev.quorate.app.host.CheckStatus.FAILED;
 import static dev.quorate.app.host.CheckStatus.WARNING;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Text;
+import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Text;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.release.IoErrorText;
 import dev.quorate.manager.release.Platform;
@@ -83,7 +84,7 @@ record ServerRules(
                             FAILED,
                             problem,
                             login,
-                            "start the host, or correct its address in the spec"));
+                            Remedy.check("start the host, or correct its address in the spec")));
         }
         return known.error().code() == ErrorCode.SSH_SUDO_FAILED
                 ? List.of(
@@ -99,7 +100,7 @@ record ServerRules(
                 !version.isEmpty() && Integer.parseInt(version) >= SYSTEMD_MIN,
                 version.isEmpty() ? "not running" : version,
                 SYSTEMD_MIN + " or newer",
-                "use a host that boots with a newer systemd");
+                Remedy.check("use a host that boots with a newer systemd"));
     }
 
     private CheckResult programs() {
@@ -115,7 +116,7 @@ record ServerRules(
                 Platform.SERVERS.contains(server.platform()),
                 server.platform().toString(),
                 "linux-amd64, linux-arm64",
-                "use a host with a supported architecture");
+                Remedy.check("use a host with a supported architecture"));
     }
 
     private CheckResult machine() {
@@ -128,7 +129,9 @@ record ServerRules(
                 same.isEmpty(),
                 same.isEmpty() ? "distinct" : "same machine as " + names(same),
                 "one host per machine",
-                "correct the address or ssh.host in the spec, or remove one of these hosts");
+                Remedy.check(
+                        "correct the address or ssh.host in the spec, or remove one of these"
+                                + " hosts"));
     }
 
     private CheckResult address() {
@@ -144,7 +147,8 @@ record ServerRules(
                     false,
                     "%s does not resolve on %s".formatted(address, names(unresolved)),
                     limit,
-                    "add %s to DNS, or to /etc/hosts on every host".formatted(address));
+                    Remedy.check(
+                            "add %s to DNS, or to /etc/hosts on every host".formatted(address)));
         }
         // Debian maps a host's own name to 127.0.1.1, which no interface lists.
         var own =
@@ -159,7 +163,7 @@ record ServerRules(
                 own,
                 own ? value : value + " is not an address of the host",
                 limit,
-                onHost("ip -brief address") + ", then correct the address in the spec");
+                onHost("ip -brief address").comment("then correct the address in the spec"));
     }
 
     private CheckResult ports() {
@@ -188,8 +192,9 @@ record ServerRules(
                         ? host.clientPort() + ", " + host.peerPort()
                         : String.join(", ", taken),
                 "not used by others",
-                "set other ports in the spec (etcd.clientPort and etcd.peerPort); an etcd that uses"
-                        + " these may be a member of another cluster");
+                Remedy.check(
+                        "set other ports in the spec (etcd.clientPort and etcd.peerPort); an etcd"
+                                + " that uses these may be a member of another cluster"));
     }
 
     private CheckResult clientPort() {
@@ -210,8 +215,9 @@ record ServerRules(
                 error.isEmpty(),
                 server.endpoint(port) + error,
                 "open to this machine",
-                "allow TCP port %d from this machine to %s, and check routing and DNS here"
-                        .formatted(port, server.host().name()));
+                Remedy.check(
+                        "allow TCP port %s from this machine to %s, and check routing and DNS here"
+                                .formatted(port, server.host().name())));
     }
 
     /// Counts every connection to this host, and its connections to hosts that have no results of
@@ -234,8 +240,9 @@ record ServerRules(
                         ? Text.count(tested.size(), "connection") + " tested"
                         : String.join("; ", errors),
                 "open to all hosts",
-                "allow TCP port %d between all hosts, in both directions"
-                        .formatted(server.host().peerPort()));
+                Remedy.check(
+                        "allow TCP port %s between all hosts, in both directions"
+                                .formatted(server.host().peerPort())));
     }
 
     private static Optional<String> connectionError(ServerProbe from, ServerProbe to) {
@@ -261,8 +268,9 @@ record ServerRules(
                 errors.isEmpty(),
                 errors.isEmpty() ? server.host().address() : String.join("; ", errors),
                 "the address in the spec",
-                "etcd rejects peers that connect from another address: put that address in the"
-                        + " spec, or set src in the host's route");
+                Remedy.check(
+                        "etcd rejects peers that connect from another address: put that address in"
+                                + " the spec, or set src in the host's route"));
     }
 
     private CheckResult dataDirectory() {
@@ -276,7 +284,9 @@ record ServerRules(
                     false,
                     "the host has a member of another cluster named " + cluster,
                     limit,
-                    "destroy that cluster with its own manager, or choose another cluster name");
+                    Remedy.check(
+                            "destroy that cluster with its own manager, or choose another cluster"
+                                    + " name"));
         }
         if (!recorded && !server.all("data").isEmpty()) {
             return result(
@@ -284,8 +294,9 @@ record ServerRules(
                     false,
                     directory + " contains foreign etcd data",
                     limit,
-                    "move %s out of the way, or set another dataDir in the spec"
-                            .formatted(directory.resolve("member")));
+                    Remedy.check(
+                            "move %s out of the way, or set another dataDir in the spec"
+                                    .formatted(directory.resolve("member"))));
         }
         if (!server.all("file").isEmpty() && !recorded) {
             return result(
@@ -294,7 +305,7 @@ record ServerRules(
                     "%s belongs to another user and contains %s"
                             .formatted(directory, server.one("file")),
                     limit,
-                    "set dataDir in the spec to an empty directory");
+                    Remedy.check("set dataDir in the spec to an empty directory"));
         }
         if (!server.all("closed").isEmpty()) {
             return result(
@@ -310,14 +321,16 @@ record ServerRules(
                 error.isEmpty(),
                 directory + (error.isEmpty() ? "" : ": " + error),
                 limit,
-                "repair the disk, or set another dataDir in the spec");
+                Remedy.check("repair the disk, or set another dataDir in the spec"));
     }
 
     private CheckResult fileSystem() {
         var type = server.one("filesystem");
         var result =
                 Thresholds.fileSystem(type)
-                        .withRemedy("set dataDir in the spec to a directory on a local disk");
+                        .withRemedy(
+                                Remedy.check(
+                                        "set dataDir in the spec to a directory on a local disk"));
         return Thresholds.overNetwork(type) ? result.withVerdict(FAILED) : result;
     }
 
@@ -342,7 +355,7 @@ record ServerRules(
                     WARNING,
                     "no write finished within 1s",
                     limit,
-                    "use a faster or less busy disk");
+                    Remedy.check("use a faster or less busy disk"));
         }
         var measured = Thresholds.sync(FsyncLatency.of(nanos));
         return new CheckResult(
@@ -361,16 +374,18 @@ record ServerRules(
                         skew.abs().compareTo(SKEW_MAX) <= 0,
                         "%+dms".formatted(skew.toMillis()),
                         "within 1s",
-                        "run NTP on %s and on this machine".formatted(server.host().name()));
+                        Remedy.check(
+                                "run NTP on %s and on this machine"
+                                        .formatted(server.host().name())));
         return result.verdict() == FAILED ? result.withVerdict(WARNING) : result;
     }
 
-    private String onHost(String action) {
-        return "on %s: %s".formatted(server.host().name(), action);
+    private Remedy onHost(String action) {
+        return Remedy.check("on %s: %s".formatted(server.host().name(), action));
     }
 
     private static CheckResult result(
-            String check, boolean passed, String value, String limit, String remedy) {
+            String check, boolean passed, String value, String limit, Remedy remedy) {
         return passed
                 ? CheckResult.ok(check, value, limit)
                 : new CheckResult(check, FAILED, value, limit, remedy);

@@ -2,8 +2,9 @@ package dev.quorate.app.host;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
-import dev.quorate.ShellText;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -45,9 +46,10 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
                     "cluster \"%s\" has no hosts that are reached over SSH"
                             .formatted(servers.spec.name()),
                     !servers.spec.can(Capability.PROVISION)
-                            ? "quorate cluster adopt %s --ssh USER@HOST  # adds hosts"
-                                    .formatted(servers.spec.name())
-                            : "quorate doctor  # checks this machine");
+                            ? Subcommand.CLUSTER_ADOPT
+                                    .with(servers.spec.name(), "--ssh", "USER@HOST")
+                                    .comment("adds hosts")
+                            : Subcommand.DOCTOR.run().comment("checks this machine"));
         }
         return servers;
     }
@@ -56,12 +58,14 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
         return spec.accessibleHosts().stream().filter(host -> !host.local()).toList();
     }
 
-    /// Returns the option that selects this spec in a `host` command.
-    public String option() {
-        return file == null ? "-c " + spec.name() : "-f " + ShellText.quoted(file.toString());
+    /// Returns the command that records the keys of these hosts.
+    public Remedy trustCommand() {
+        return file == null
+                ? Subcommand.HOST_TRUST.on(spec.name())
+                : Subcommand.HOST_TRUST.with("-f", file);
     }
 
     SshConnection connect(Clusters clusters, HostSpec host) {
-        return new SshConnection(host, clusters.sshRoot(), option());
+        return new SshConnection(host, clusters.sshRoot(), trustCommand());
     }
 }

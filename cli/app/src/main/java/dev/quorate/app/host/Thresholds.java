@@ -1,5 +1,6 @@
 package dev.quorate.app.host;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 
 import java.time.Duration;
@@ -44,7 +45,7 @@ public final class Thresholds {
                         CheckStatus.FAILED,
                         version,
                         limit,
-                        "install JDK 25, set QUORATE_JDK");
+                        Remedy.check("install JDK 25, set QUORATE_JDK"));
     }
 
     public static CheckResult space(long bytes) {
@@ -58,7 +59,7 @@ public final class Thresholds {
                 bytes < SPACE_MIN ? CheckStatus.FAILED : CheckStatus.WARNING,
                 value,
                 limit,
-                "free up space, or move QUORATE_HOME");
+                Remedy.check("free up space, or move QUORATE_HOME"));
     }
 
     public static CheckResult fileSystem(String type) {
@@ -69,7 +70,7 @@ public final class Thresholds {
                     CheckStatus.WARNING,
                     type + ": lost on reboot",
                     limit,
-                    "move QUORATE_HOME to a disk");
+                    Remedy.check("move QUORATE_HOME to a disk"));
         }
         if (overNetwork(type)) {
             return new CheckResult(
@@ -77,7 +78,7 @@ public final class Thresholds {
                     CheckStatus.WARNING,
                     type + ": network file system",
                     limit,
-                    "move QUORATE_HOME to a local disk");
+                    Remedy.check("move QUORATE_HOME to a local disk"));
         }
         return CheckResult.ok("file system", type, limit);
     }
@@ -97,7 +98,7 @@ public final class Thresholds {
                 times.p99().compareTo(SYNC_MAX) <= 0 ? CheckStatus.WARNING : CheckStatus.FAILED,
                 value,
                 limit,
-                "use a faster or less busy disk");
+                Remedy.check("use a faster or less busy disk"));
     }
 
     public static CheckResult openFiles(long soft) {
@@ -111,7 +112,7 @@ public final class Thresholds {
                 soft < FILES_MIN ? CheckStatus.FAILED : CheckStatus.WARNING,
                 value,
                 limit,
-                "ulimit -n " + FILES_RECOMMENDED);
+                Remedy.shell("ulimit -n " + FILES_RECOMMENDED));
     }
 
     /// Checks the clock.
@@ -123,7 +124,11 @@ public final class Thresholds {
         var limit = "skew within 2s";
         if (now.isBefore(CLOCK_MIN)) {
             return new CheckResult(
-                    "clock", CheckStatus.FAILED, value, limit, "set the system clock");
+                    "clock",
+                    CheckStatus.FAILED,
+                    value,
+                    limit,
+                    Remedy.check("set the system clock"));
         }
         return skew.abs().compareTo(CLOCK_SKEW_MAX) <= 0
                 ? CheckResult.ok("clock", value, limit)
@@ -132,7 +137,7 @@ public final class Thresholds {
                         CheckStatus.WARNING,
                         value,
                         limit,
-                        "run NTP here and on the file server");
+                        Remedy.check("run NTP here and on the file server"));
     }
 
     public static CheckResult programs(List<String> required, List<String> missing) {
@@ -144,7 +149,7 @@ public final class Thresholds {
                         CheckStatus.FAILED,
                         "missing: " + String.join(", ", missing),
                         limit,
-                        "apt-get install util-linux coreutils");
+                        Remedy.shell("apt-get install util-linux coreutils"));
     }
 
     private static String millis(Duration duration) {

@@ -3,6 +3,8 @@ package dev.quorate.app.jobs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
@@ -43,7 +45,7 @@ record DefragJob(InstantSource clock) implements Job {
         if (other.isPresent()) {
             return Outcome.warning(
                     "skipped: operation %s is unfinished".formatted(other.get().id()),
-                    "quorate ops show " + other.get().id());
+                    Subcommand.OPS_SHOW.with(other.get().id()));
         }
         var intent = new Intent.Defragment(settings.thresholdPercent(), 0, false);
         var preview = cluster.preview(intent, cluster.spec());
@@ -78,7 +80,7 @@ record DefragJob(InstantSource clock) implements Job {
     }
 
     private static OperatorException deferred(String problem) {
-        return ErrorCode.PREEMPTED.error(problem, "Completed steps are kept.", "");
+        return ErrorCode.PREEMPTED.error(problem, "Completed steps are kept.", Remedy.NONE);
     }
 
     /// Ends the operation before its next step if a command wants the lock or has paused the

@@ -3,6 +3,8 @@ package dev.quorate.app.jobs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
@@ -76,7 +78,8 @@ public final class DrillJob implements Job {
     public Outcome run(Task task) throws IOException, InterruptedException {
         if (!permit.tryAcquire()) {
             throw ErrorCode.DRILL_IN_PROGRESS.error(
-                    "a drill of another cluster is in progress; only one drill runs at a time", "");
+                    "a drill of another cluster is in progress; only one drill runs at a time",
+                    Remedy.NONE);
         }
         try (var preemption = Preemption.watch(task.cluster().state().locks())) {
             return runPreemptibly(preemption, () -> drillIfDecryptable(task));
@@ -124,8 +127,14 @@ public final class DrillJob implements Job {
                                 : "the backups are encrypted and the daemon has no identity";
                 return Outcome.warning(
                         "the drill did not run because %s: %s".formatted(why, problem.problem()),
-                        "quorate dr drill -c %s --identity FILE  # run one drill now\nquorate daemon run --identity FILE  # or remove drills from the spec"
-                                .formatted(task.cluster().name()));
+                        Subcommand.DR_DRILL
+                                .on(task.cluster().name())
+                                .with("--identity", "FILE")
+                                .comment("run one drill now")
+                                .or(
+                                        Subcommand.DAEMON_RUN
+                                                .with("--identity", "FILE")
+                                                .comment("remove drills from the spec")));
             }
             throw problem;
         }
@@ -139,7 +148,7 @@ public final class DrillJob implements Job {
             throw ErrorCode.PREEMPTED.error(
                     "the drill was interrupted by a command and will restart after it",
                     "The scratch cluster was removed.",
-                    "",
+                    Remedy.NONE,
                     interruption);
         }
         return new InterruptedException("the drill was interrupted");
@@ -231,7 +240,7 @@ public final class DrillJob implements Job {
                         .isEmpty()) {
             throw ErrorCode.NO_BACKUP_YET.error(
                     "cluster %s has no known backup yet".formatted(cluster.name()),
-                    "quorate backup now -c " + cluster.name());
+                    Subcommand.BACKUP_NOW.on(cluster.name()));
         }
     }
 
@@ -261,9 +270,9 @@ public final class DrillJob implements Job {
             // The error's own remedy applies to a restore, not to a drill.
             return Outcome.warning(
                     "FAILED: " + corruption.get().problem(),
-                    "quorate backup now -c " + drill.cluster());
+                    Subcommand.BACKUP_NOW.on(drill.cluster()));
         }
-        var remedy = "quorate dr status -c " + drill.cluster();
+        var remedy = Subcommand.DR_STATUS.on(drill.cluster());
         if (drill.passed()) {
             return Outcome.succeeded(
                     "passed: revision %d, %s verified, recovery time %s"

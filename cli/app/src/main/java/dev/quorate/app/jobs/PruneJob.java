@@ -1,5 +1,6 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.retention.Pruner;
@@ -44,14 +45,14 @@ record PruneJob(StoreOpener stores, InstantSource clock) implements Job {
                 return Outcome.warning(
                         "%s; some snapshots were not thinned: %s"
                                 .formatted(removed, done.corrupt().getFirst()),
-                        "quorate backup verify --all -c " + cluster.name());
+                        Subcommand.BACKUP_VERIFY.on(cluster.name()).with("--all"));
             }
             return done.postponed() == 0
                     ? Outcome.succeeded(removed)
                     : Outcome.warning(
                             "%s; more than half of the backups or segments had expired, so later runs will remove the remaining %d"
                                     .formatted(removed, done.postponed()),
-                            "quorate backup prune -c %s --dry-run".formatted(cluster.name()));
+                            Subcommand.BACKUP_PRUNE.on(cluster.name()).with("--dry-run"));
         }
     }
 }

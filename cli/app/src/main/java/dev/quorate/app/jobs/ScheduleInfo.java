@@ -1,5 +1,6 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.ScheduleDecision;
@@ -31,7 +32,7 @@ public record ScheduleInfo(
     public record Success(Instant slot, Instant startedAt, Instant endedAt, String note) {}
 
     /// The failure or warning of the last run.
-    public record Problem(Instant slot, Instant at, String text, String remedy) {}
+    public record Problem(Instant slot, Instant at, String text, Remedy remedy) {}
 
     /// An operator's request to pause the schedule.
     public record Pause(String user, String reason, Instant since) {}
@@ -46,7 +47,7 @@ public record ScheduleInfo(
             Instant endedAt,
             String result,
             String note,
-            Optional<String> remedy,
+            Optional<Remedy> remedy,
             String user) {
         static Run of(JobRun run) {
             return new Run(
@@ -56,7 +57,7 @@ public record ScheduleInfo(
                     run.endedAt(),
                     run.result(),
                     run.message(),
-                    unlessEmpty(run.remedy()),
+                    run.remedy().ifAny(),
                     run.user());
         }
 

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -161,7 +163,7 @@ public record ScheduleService(Clusters clusters, InstantSource clock, JobSource 
             throw ErrorCode.USAGE.error(
                     "unknown schedule '%s'; expected one of: %s"
                             .formatted(name, String.join(", ", names)),
-                    "quorate backup schedule list -c " + cluster.name());
+                    Subcommand.BACKUP_SCHEDULE_LIST.on(cluster.name()));
         }
         var schedule =
                 new ScheduleRecords(cluster.state())
@@ -169,8 +171,8 @@ public record ScheduleService(Clusters clusters, InstantSource clock, JobSource 
         if (schedule.isEmpty()) {
             throw ErrorCode.NOT_FOUND.error(
                     "the spec of %s has no %s schedule".formatted(cluster.name(), names.get(index)),
-                    "add the schedule to a copy of %s\nquorate cluster apply -c %s -f COPY"
-                            .formatted(cluster.state().specFile(), cluster.name()));
+                    Remedy.check("add the schedule to a copy of " + cluster.state().specFile())
+                            .then(Subcommand.CLUSTER_APPLY.on(cluster.name()).with("-f", "COPY")));
         }
         return schedule.get();
     }

@@ -1,5 +1,6 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.ClusterStore;
@@ -56,7 +57,7 @@ record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
             return Outcome.warning(
                     "backup %s is suspect: %s"
                             .formatted(manifest.id(), manifest.suspicions().getFirst()),
-                    "quorate backup show %s -c %s".formatted(manifest.id(), manifest.cluster()));
+                    Subcommand.BACKUP_SHOW.on(manifest.cluster()).with(manifest.id()));
         }
         var damaged = captured.corruptSource();
         if (damaged.isPresent()) {

@@ -1,5 +1,6 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.backup.ClusterStore;
@@ -58,7 +59,9 @@ record VerificationJob(StoreOpener stores, InstantSource clock) implements Job {
                                         Text.count(report.problems().size(), "problem"),
                                         first.object(),
                                         first.problem()),
-                        "quorate backup verify --all --level hashkv -c " + cluster.name());
+                        Subcommand.BACKUP_VERIFY
+                                .on(cluster.name())
+                                .with("--all", "--level", "hashkv"));
             }
             var verified =
                     "verified %s and %s"

@@ -1,6 +1,8 @@
 package dev.quorate.app.kube;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
@@ -13,7 +15,6 @@ import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.backup.inspect.RevisionRange;
-import dev.quorate.ShellText;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
 import dev.quorate.backup.kubernetes.LabelSelector;
@@ -47,13 +48,12 @@ import java.util.function.BiConsumer;
 /// Reads backups as Kubernetes objects, without an API server. An unreadable value becomes a
 /// warning and does not affect other objects.
 ///
-/// @param sourceOptions the options that select the backups, for suggested commands; empty or
-///   starting with a space
+/// @param sourceOptions the options that select the backups, for suggested commands
 public record ObjectService(
         ObjectDecoder decoder,
         ObjectPresenter presenter,
         ObjectFilter filter,
-        String sourceOptions) {
+        List<String> sourceOptions) {
     private static final Comparator<ObjectKey> ORDER =
             Comparator.comparing(ObjectKey::namespace)
                     .thenComparing(ObjectKey::qualifiedResource)
@@ -283,8 +283,11 @@ public record ObjectService(
         if (keys.isEmpty()) {
             throw ErrorCode.NO_SUCH_OBJECT.error(
                     filter.text() + " does not exist at this point",
-                    "quorate kube history%s%s  # shows when it existed"
-                            .formatted(ShellText.arguments(filter.arguments()), sourceOptions));
+                    Subcommand.KUBE_HISTORY
+                            .run()
+                            .withAll(filter.arguments())
+                            .withAll(sourceOptions)
+                            .comment("shows when it existed"));
         }
         if (keys.size() > 1) {
             throw ErrorCode.USAGE.error(
@@ -294,7 +297,7 @@ public record ObjectService(
                                     keys.size(),
                                     keys.get(0).text(),
                                     keys.get(1).text()),
-                    "add -n NAMESPACE, or write the kind as KIND.GROUP");
+                    Remedy.check("add -n NAMESPACE, or write the kind as KIND.GROUP"));
         }
         return keys.getFirst();
     }

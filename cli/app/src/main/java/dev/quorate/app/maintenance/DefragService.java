@@ -2,6 +2,8 @@ package dev.quorate.app.maintenance;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
@@ -81,8 +83,13 @@ public record DefragService(ChangeService changes, InstantSource clock) {
                             : "compacting only to revision %d of %d: the archive is behind"
                                     .formatted(limit, revision);
             var remedy =
-                    "quorate backup archive status -c %s  # the daemon must be archiving\nor, to give up the unarchived history, apply a spec with backup.archive.enabled: false"
-                            .formatted(cluster.name());
+                    Subcommand.BACKUP_ARCHIVE_STATUS
+                            .on(cluster.name())
+                            .comment("the daemon must be archiving")
+                            .then(
+                                    Remedy.check(
+                                            "or, to give up the unarchived history, apply a spec"
+                                                    + " with backup.archive.enabled: false"));
             if (limit == 0 && required) {
                 throw ErrorCode.UNSAFE.error(problem, remedy);
             }

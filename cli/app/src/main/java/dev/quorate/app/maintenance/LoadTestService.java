@@ -5,6 +5,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
@@ -53,7 +55,7 @@ public record LoadTestService(ChangeService changes) {
             Cluster cluster, int rate, Duration duration, boolean failover, long externalQuota)
             throws IOException, InterruptedException {
         var view = cluster.observe(Cluster.PROBE_TIMEOUT);
-        var status = "quorate cluster status -c " + cluster.name();
+        var status = Subcommand.CLUSTER_STATUS.on(cluster.name());
         if (view.leader().isEmpty()) {
             throw ErrorCode.NO_QUORUM
                     .error(
@@ -85,12 +87,18 @@ public record LoadTestService(ChangeService changes) {
                     ErrorCode.UNSAFE,
                     "the database could reach %s, more than %d%% of its quota of %s"
                             .formatted(Text.size(size), QUOTA_PERCENT_MAX, Text.size(quota)),
-                    "lower --rate or --duration%s\nquorate cluster defrag -c %s --compact  # or free space first"
-                            .formatted(
-                                    !cluster.can(Capability.PROVISION)
-                                            ? ", or give the real quota with --quota"
-                                            : "",
-                                    cluster.name()));
+                    Remedy.check(
+                                    "lower --rate or --duration%s"
+                                            .formatted(
+                                                    !cluster.can(Capability.PROVISION)
+                                                            ? ", or give the real quota with"
+                                                                    + " --quota"
+                                                            : ""))
+                            .or(
+                                    Subcommand.CLUSTER_DEFRAG
+                                            .on(cluster.name())
+                                            .with("--compact")
+                                            .comment("free space first")));
         }
         var leader =
                 failover
@@ -113,12 +121,12 @@ public record LoadTestService(ChangeService changes) {
             throw refused(
                     ErrorCode.QUORUM_MARGIN,
                     "--failover needs at least 3 voters, all healthy (%s)".formatted(quorum),
-                    "quorate cluster status -c " + cluster.name());
+                    Subcommand.CLUSTER_STATUS.on(cluster.name()));
         }
         return view.leader().get();
     }
 
-    private static OperatorException refused(ErrorCode code, String cause, String remedy) {
+    private static OperatorException refused(ErrorCode code, String cause, Remedy remedy) {
         return code.error("cannot run a load test: " + cause, remedy).as(Failure.REFUSED);
     }
 
@@ -168,7 +176,7 @@ public record LoadTestService(ChangeService changes) {
             throw ErrorCode.FAILED.error(
                     "the load test did not finish: " + failed.getMessage(),
                     expiry,
-                    "quorate cluster status -c " + cluster.name(),
+                    Subcommand.CLUSTER_STATUS.on(cluster.name()),
                     failed);
         }
     }

@@ -54,7 +54,7 @@ public record Alert(
                                         : incident.summary()));
         var annotations = new TreeMap<>(Map.of("summary", Text.shortened(summary, SUMMARY_MAX)));
         Stream.of(
-                        incident.next().map("Run: "::concat),
+                        incident.next().map(next -> "Run: " + next.text()),
                         incident.impact().map("Impact: "::concat),
                         incident.coverage().map("Backups: "::concat))
                 .flatMap(Optional::stream)

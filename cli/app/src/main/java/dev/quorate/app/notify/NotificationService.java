@@ -1,6 +1,7 @@
 package dev.quorate.app.notify;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 
 import java.io.IOException;
@@ -24,8 +25,9 @@ public record NotificationService(Clusters clusters, InstantSource clock) {
             throw ErrorCode.CONFIG_INVALID.error(
                     "no notification channel is configured in " + home.resolve(DaemonConfig.FILE),
                     "Nothing was sent.",
-                    "add this line to the file: notifications: [{webhook: {url:"
-                            + " \"https://HOST/PATH\"}}]");
+                    Remedy.check(
+                            "add this line to the file: notifications: [{webhook: {url:"
+                                    + " \"https://HOST/PATH\"}}]"));
         }
         var labels = new TreeMap<>(config.labels());
         labels.putAll(Map.of("alertname", "QuorateTest", "severity", "info"));

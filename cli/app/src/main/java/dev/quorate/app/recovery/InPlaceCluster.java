@@ -3,6 +3,8 @@ package dev.quorate.app.recovery;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeService;
@@ -136,10 +138,9 @@ record InPlaceCluster(
         }
     }
 
-    /// Both texts have `%s` or `%1$s` for the cluster's name.
-    OperatorException refused(ErrorCode code, String problem, String remedy) {
-        return code.error(problem.formatted(handle.name()), remedy.formatted(handle.name()))
-                .as(Failure.REFUSED);
+    /// The problem has `%s` for the cluster's name.
+    OperatorException refused(ErrorCode code, String problem, Remedy remedy) {
+        return code.error(problem.formatted(handle.name()), remedy).as(Failure.REFUSED);
     }
 
     /// Refuses to recover a cluster that may be accepting writes.
@@ -167,15 +168,25 @@ record InPlaceCluster(
                 throw refused(
                         ErrorCode.NOT_APPLICABLE,
                         "cluster \"%s\" has quorum, so there is nothing to recover",
-                        "quorate cluster status -c %1$s  # shows how to repair the other members\n"
-                                + "quorate restore plan -c %1$s --to-time now-15m  # if the data is"
-                                + " wrong"
-                                + (others.isEmpty()
-                                        ? ""
-                                        : "\n"
-                                              + "quorate dr recover-quorum -c %1$s --from MEMBER"
-                                              + " --dry-run  # if the running members have started"
-                                              + " empty, and a stopped one has the data"));
+                        Subcommand.CLUSTER_STATUS
+                                .on(handle.name())
+                                .comment("shows how to repair the other members")
+                                .then(
+                                        Subcommand.RESTORE_PLAN
+                                                .on(handle.name())
+                                                .with("--to-time", "now-15m")
+                                                .comment("if the data is wrong"))
+                                .then(
+                                        (others.isEmpty()
+                                                ? Remedy.NONE
+                                                : Subcommand.DR_RECOVER_QUORUM
+                                                        .on(handle.name())
+                                                        .with("--from", "MEMBER", "--dry-run")
+                                                        .comment(
+                                                                "if the running members have"
+                                                                        + " started empty, and a"
+                                                                        + " stopped one has the"
+                                                                        + " data"))));
             }
         } else if (nodes.isPresent()) {
             var running = nodes.get().running();
@@ -188,8 +199,10 @@ record InPlaceCluster(
                                         handle.name(),
                                         String.join(", ", running),
                                         view.endpointProblem()),
-                        "quorate cluster status -c %s  # then repair the connection, or stop etcd on those nodes"
-                                .formatted(handle.name()));
+                        Subcommand.CLUSTER_STATUS
+                                .on(handle.name())
+                                .comment(
+                                        "then repair the connection, or stop etcd on those nodes"));
             }
         }
     }
@@ -233,8 +246,12 @@ record InPlaceCluster(
                                     removed.code(),
                                     "this backup needs another etcd version, and "
                                             + removed.problem(),
-                                    "quorate cluster apply -f FILE -c %s  # without these flags; or restore a later point"
-                                            .formatted(handle.name()))));
+                                    Subcommand.CLUSTER_APPLY
+                                            .on(handle.name())
+                                            .with("-f", "FILE")
+                                            .comment(
+                                                    "without these flags; or restore a later"
+                                                            + " point"))));
         } else if (!version.equals(managed.version())) {
             notes.add(
                     "The members last ran etcd %s, so the spec is changed from %s to that version."

@@ -2,19 +2,20 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.RemedyStep;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /// Explains the failure of an in-place restore that has stopped the old members. The original
 /// errors have advice for a new cluster, which can be destroyed and created again.
 final class InPlaceErrors {
-    private static final Pattern DIAGNOSIS =
-            Pattern.compile("(quorate (member logs|host (check|trust))|ssh|sudo|rm|kubectl) .*");
+    private static final Set<Subcommand> DIAGNOSES =
+            Set.of(Subcommand.MEMBER_LOGS, Subcommand.HOST_CHECK, Subcommand.HOST_TRUST);
 
     private static final String UNVERIFIED =
             "The members are running and serve unverified data. Do not let clients use the cluster."
@@ -29,7 +30,7 @@ final class InPlaceErrors {
             return warned.withRemedy(nextSteps(record));
         }
         // The comparison needs a repair first, such as a role for Quorate's user.
-        return warned.withRemedy(failed.remedy() + "\n" + nextSteps(record));
+        return warned.withRemedy(failed.remedy().then(nextSteps(record)));
     }
 
     /// Explains a failure of any other phase, and keeps the advice that shows its cause.
@@ -37,16 +38,18 @@ final class InPlaceErrors {
         if (record.state() != State.RESTORING) {
             return failed.withUnchanged("The restore has finished.");
         }
-        var diagnosis = failed.remedy().lines().filter(DIAGNOSIS.asMatchPredicate());
+        Remedy diagnosis = failed.remedy().without(step -> !showsTheCause(step));
         return failed.withUnchanged(
                         "The restore has not finished, so the cluster may be stopped, and no"
                                 + " backups are taken. The data from before it was not deleted.")
-                .withRemedy(
-                        Stream.concat(diagnosis, Stream.of(nextSteps(record)))
-                                .collect(Collectors.joining("\n")));
+                .withRemedy(diagnosis.then(nextSteps(record)));
     }
 
-    private static String nextSteps(ClusterRecord record) {
+    private static boolean showsTheCause(RemedyStep step) {
+        return step.kind() == RemedyStep.Kind.SHELL || DIAGNOSES.stream().anyMatch(step::runs);
+    }
+
+    private static Remedy nextSteps(ClusterRecord record) {
         return ClusterContext.unfinishedRestore(record).remedy();
     }
 }

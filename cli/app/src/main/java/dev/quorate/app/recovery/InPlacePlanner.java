@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.backup.BackupScope;
@@ -178,8 +179,9 @@ public final class InPlacePlanner implements Closeable {
                                 cluster.refused(
                                         ErrorCode.NOT_APPLICABLE,
                                         "cluster \"%s\" has never been restored in place",
-                                        "quorate backup window -c %s  # shows the points that can"
-                                                + " be restored"));
+                                        Subcommand.BACKUP_WINDOW
+                                                .on(cluster.record().name())
+                                                .comment("shows the points that can be restored")));
         var view = cluster.observe();
         if (request.kind() == Request.Kind.RECOVERY) {
             cluster.requireNoQuorum(view, from);
@@ -217,7 +219,7 @@ public final class InPlacePlanner implements Closeable {
             throw cluster.refused(
                     ErrorCode.NOT_APPLICABLE,
                     "the in-place restore of cluster \"%s\" has already finished",
-                    "quorate cluster status -c %s");
+                    Subcommand.CLUSTER_STATUS.on(cluster.record().name()));
         }
         return switch (ReplacementPlanner.course(record, report, request, cluster.hasSnapshot())) {
             case BEGIN -> false;

@@ -1,7 +1,8 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.Remedy;
+
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /// The result of an in-place restore.
@@ -15,7 +16,7 @@ import java.util.Optional;
 ///   before the restore
 /// @param outageSeconds from stopping the first old member until all new ones were healthy; empty
 ///   if the outage may have begun earlier
-/// @param remainingCommands the commands that the owner of an external cluster still has to run
+/// @param remaining the commands that the owner of an external cluster still has to run
 public record InPlaceResult(
         String cluster,
         Optional<String> operation,
@@ -28,4 +29,4 @@ public record InPlaceResult(
         boolean matchesSource,
         Optional<String> savedBackup,
         Optional<Duration> outageSeconds,
-        List<String> remainingCommands) {}
+        Remedy remaining) {}

@@ -2,6 +2,8 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
@@ -14,7 +16,6 @@ import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.encryption.AgeIdentities;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow;
@@ -70,7 +71,7 @@ public record ManagerRecovery(
             Optional<ClusterManifest> later) {}
 
     /// @param failed whether the cluster's signer is trusted, and its escrow is unusable
-    public record Skipped(String name, boolean failed, String problem, String remedy) {}
+    public record Skipped(String name, boolean failed, String problem, Remedy remedy) {}
 
     /// @param changes how the recovered spec differs from the spec in the escrow
     /// @param warnings the differences that only the operator can resolve
@@ -126,8 +127,10 @@ public record ManagerRecovery(
                 "%s found in %s"
                         .formatted(name == null ? "no clusters" : "no cluster " + name, address),
                 names.isEmpty()
-                        ? "check --store: it is the folder above the cluster's name"
-                        : "choose one of %s with -c NAME".formatted(String.join(", ", names)));
+                        ? Remedy.check("check --store: it is the folder above the cluster's name")
+                        : Remedy.check(
+                                "choose one of %s with -c NAME"
+                                        .formatted(String.join(", ", names))));
     }
 
     private Candidate candidate(ManagerState directory, BackupRepository repository)
@@ -135,14 +138,21 @@ public record ManagerRecovery(
         var name = repository.cluster();
         requireUnused(directory.clusterDirectory(name));
         if (!repository.escrow().exists()) {
-            var store = ShellText.arguments(address.arguments());
+            List<String> store = address.arguments();
             throw ErrorCode.ESCROW_MISSING.error(
                     "there is no escrow of cluster \"%s\" in %s".formatted(name, address),
-                    ("quorate cluster adopt %1$s --discover%2$s --trust FINGERPRINT  # if it was"
-                         + " adopted: continues its backups\n"
-                         + "quorate restore run -c %1$s --latest --as NEW_NAME -f SPEC%2$s --trust"
-                         + " FINGERPRINT --identity FILE  # if it was managed")
-                            .formatted(name, store));
+                    Subcommand.CLUSTER_ADOPT
+                            .with(name, "--discover")
+                            .withAll(store)
+                            .with("--trust", "FINGERPRINT")
+                            .comment("if it was adopted: continues its backups")
+                            .then(
+                                    Subcommand.RESTORE_RUN
+                                            .on(name)
+                                            .with("--latest", "--as", "NEW_NAME", "-f", "SPEC")
+                                            .withAll(store)
+                                            .with("--trust", "FINGERPRINT", "--identity", "FILE")
+                                            .comment("if it was managed")));
         }
         var escrow = repository.escrow().open(identities, trusted);
         var signed = escrow.signed();
@@ -175,8 +185,13 @@ public record ManagerRecovery(
             throw ErrorCode.CLUSTER_EXISTS.error(
                     "cluster \"%s\" already has state in %s"
                             .formatted(state.name(), state.store().location("")),
-                    "quorate cluster status -c %s\nto recover it anyway, set QUORATE_HOME to an empty directory, or QUORATE_STATE to an empty prefix"
-                            .formatted(state.name()));
+                    Subcommand.CLUSTER_STATUS
+                            .on(state.name())
+                            .then(
+                                    Remedy.check(
+                                            "to recover it anyway, set QUORATE_HOME to an empty"
+                                                    + " directory, or QUORATE_STATE to an empty"
+                                                    + " prefix")));
         }
     }
 

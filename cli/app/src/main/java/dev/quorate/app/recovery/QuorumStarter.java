@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeResult;
@@ -121,8 +122,9 @@ public record QuorumStarter(
                         "cluster \"%s\" has quorum again, but at revision %d, and the backups have revision %d"
                                 .formatted(cluster.name(), view.revision(), known),
                         "The members were started.",
-                        "quorate backup window -c %s  # shows the points that can be restored"
-                                .formatted(cluster.name()));
+                        Subcommand.BACKUP_WINDOW
+                                .on(cluster.name())
+                                .comment("shows the points that can be restored"));
             }
             return hasQuorum(view) && !steps.isEmpty()
                     ? Optional.of(

@@ -3,6 +3,8 @@ package dev.quorate.app.recovery;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.Repositories;
@@ -150,17 +152,33 @@ record RecoverySources(
                                                                 + " recovered"),
                                         found),
                         from.isPresent()
-                                ? "run the same command with a usable source, or without --from"
+                                ? Remedy.check(
+                                        "run the same command with a usable source, or without"
+                                                + " --from")
                                 : sources.stream()
-                                                .filter(source -> source.revision().isPresent())
-                                                .map(source ->
-                                                        "quorate dr recover-quorum -c %s --from %s --dry-run  # shows what is lost\n"
-                                                                .formatted(
-                                                                        cluster.handle().name(),
-                                                                        source.name()))
-                                                .collect(Collectors.joining())
-                                        + "quorate backup window -c %1$s  # checks the store, and shows older data\nquorate restore run -c %1$s --latest --in-place  # if there is older data\nquorate restore run -c %1$s --from-file FILE --in-place  # if you have a snapshot file"
-                                                .formatted(cluster.handle().name()))
+                                        .filter(source -> source.revision().isPresent())
+                                        .map(source ->
+                                                Subcommand.DR_RECOVER_QUORUM
+                                                        .on(cluster.handle().name())
+                                                        .with("--from", source.name(), "--dry-run")
+                                                        .comment("shows what is lost"))
+                                        .collect(Remedy.inOrder())
+                                        .then(
+                                                Subcommand.BACKUP_WINDOW
+                                                        .on(cluster.handle().name())
+                                                        .comment(
+                                                                "checks the store, and shows older"
+                                                                        + " data"))
+                                        .then(
+                                                Subcommand.RESTORE_RUN
+                                                        .on(cluster.handle().name())
+                                                        .with("--latest", "--in-place")
+                                                        .comment("if there is older data"))
+                                        .then(
+                                                Subcommand.RESTORE_RUN
+                                                        .on(cluster.handle().name())
+                                                        .with("--from-file", "FILE", "--in-place")
+                                                        .comment("if you have a snapshot file")))
                 .as(from.isPresent() ? Failure.BAD_INPUT : Failure.TARGET_UNREACHABLE);
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.manager.control.Cluster;
@@ -59,8 +60,9 @@ record Relocation(
             throw ErrorCode.SPEC_INVALID.error(
                     "%s gives the address, ports or data directory of a current host to a different host"
                             .formatted(file.get()),
-                    "in %s, copy that host unchanged from %s, or give it another address"
-                            .formatted(file.get(), cluster.state().specFile()));
+                    Remedy.check(
+                            "in %s, copy that host unchanged from %s, or give it another address"
+                                    .formatted(file.get(), cluster.state().specFile())));
         }
         return spec;
     }

@@ -5,12 +5,13 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.TemporaryDirectory;
-import dev.quorate.ShellText;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
@@ -98,13 +99,15 @@ public final class RescueService implements Closeable {
                 throw ErrorCode.USAGE.error(
                         "%s and %s belong to different clusters, or are from before and after a restore"
                                 .formatted(other.path(), directory.path()),
-                        "%s --dry-run\n%s --dry-run".formatted(command(other), command(directory)));
+                        command(other)
+                                .with("--dry-run")
+                                .then(command(directory).with("--dry-run")));
             }
         }
     }
 
-    private static String command(DataDirectory directory) {
-        return "quorate dr rescue " + ShellText.quoted(directory.path().toString());
+    private static Remedy command(DataDirectory directory) {
+        return Subcommand.DR_RESCUE.with(directory.path().toString());
     }
 
     public Diagnosis diagnosis() {
@@ -144,9 +147,10 @@ public final class RescueService implements Closeable {
                                 ? "found only " + Text.count(doubtful, "doubtful key")
                                 : "found no key that can be rescued",
                         doubtful > 0
-                                ? "run the same command with --include-doubtful"
-                                : "add the data directories of other members to the command, or"
-                                        + " restore a backup");
+                                ? Remedy.repeat().with("--include-doubtful")
+                                : Remedy.check(
+                                        "add the data directories of other members to the command,"
+                                                + " or restore a backup"));
             }
             DurableFiles.sync(written);
             requireWritable(file);
@@ -178,7 +182,9 @@ public final class RescueService implements Closeable {
                     "the data in %s cannot be read exactly (verdict: %s)"
                             .formatted(directory.path(), result.verdict().label()),
                     (damage + " " + UNCHANGED).strip(),
-                    command(directory) + " --to-file rescued.db  # reports what is lost");
+                    command(directory)
+                            .with("--to-file", "rescued.db")
+                            .comment("reports what is lost"));
         }
         progress.note(
                 "Read %s: %s (verdict: %s)"
@@ -219,7 +225,8 @@ public final class RescueService implements Closeable {
     }
 
     private static OperatorException badFile(ErrorCode code, String problem) {
-        return code.error(problem, "pass another path to --to-file").as(Failure.BAD_INPUT);
+        return code.error(problem, Remedy.check("pass another path to --to-file"))
+                .as(Failure.BAD_INPUT);
     }
 
     private String minor(Optional<EtcdVersion> wanted, ProgressListener progress)
@@ -240,7 +247,7 @@ public final class RescueService implements Closeable {
                 && !wanted.get().canStartOnDataFrom(data.get())) {
             throw ErrorCode.USAGE.error(
                     "etcd %s cannot read data of etcd %s".formatted(wanted.get(), minor.get()),
-                    "run the same command without --etcd-version");
+                    Remedy.check("run the same command without --etcd-version"));
         }
         return minor.orElse(wanted.orElse(EtcdVersion.DEFAULT).line());
     }

@@ -1,11 +1,12 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.UnlockedOperation;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.state.JournalEntry.Type;
@@ -74,8 +75,8 @@ public record KeyRestoreJournal(
 
     /// Returns a command that resumes the restore. It names the revision, because `now-1h` would
     /// mean another point in time later.
-    public String resumeCommand(String into) {
-        return "quorate " + command(into);
+    public Remedy resumeCommand(String into) {
+        return Remedy.rerun(command(into));
     }
 
     private String command(String into) {

@@ -2,7 +2,10 @@ package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
+import dev.quorate.KeyText;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
@@ -10,8 +13,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.KeyText;
-import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectKey;
 import dev.quorate.io.DurableFiles;
@@ -68,7 +69,7 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
         }
 
         /// Returns a command that repeats this restore.
-        public String command() {
+        public Remedy command() {
             return journal.resumeCommand(cluster);
         }
 
@@ -91,8 +92,9 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
                                         cluster,
                                         String.join(", ", examples),
                                         conflicts.size() > examples.size() ? ", ..." : ""),
-                        "add --on-conflict skip to leave the current values, or --on-conflict"
-                                + " overwrite to replace them");
+                        Remedy.check(
+                                "add --on-conflict skip to leave the current values, or"
+                                        + " --on-conflict overwrite to replace them"));
             }
         }
     }
@@ -132,7 +134,7 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
         if (Files.exists(file)) {
             throw ErrorCode.FILE_EXISTS.error(
                     file + " already exists",
-                    "choose another file name, or move the existing file");
+                    Remedy.check("choose another file name, or move the existing file"));
         }
         long[] count = {0};
         if (dryRun) {
@@ -232,22 +234,33 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
                                                         object.name())
                                                 : ObjectSelection.ofNamespace(object.namespace()))
                                 .map(objects ->
-                                        "kube restore -c %s%s"
-                                                .formatted(
-                                                        scope.name(),
-                                                        ShellText.arguments(objects.arguments())))
+                                        Subcommand.KUBE_RESTORE
+                                                .on(scope.name())
+                                                .withAll(objects.arguments()))
                                 // The kube commands do not know this key, so only the whole cluster
                                 // is safe.
-                                .orElse("restore plan -c " + scope.name());
+                                .orElse(Subcommand.RESTORE_PLAN.on(scope.name()));
                 throw ErrorCode.NOT_APPLICABLE.error(
                         "cannot write %s: it is a Kubernetes object, and writing its key bypasses the API server"
                                 .formatted(KeyText.of(key.key())),
-                        "quorate %s --to-revision %s@%d%s\nto write the keys anyway, check that the API server can read and decrypt them, then run:\nrun the same command with --override kubernetes-keys --reason REASON"
-                                .formatted(
-                                        command,
-                                        selection.point().lineage(),
-                                        selection.point().revision(),
-                                        ShellText.arguments(accessArguments)));
+                        command.with(
+                                        "--to-revision",
+                                        selection.point().lineage()
+                                                + "@"
+                                                + selection.point().revision())
+                                .withAll(accessArguments)
+                                .then(
+                                        Remedy.check(
+                                                "to write the keys anyway, check that the API"
+                                                        + " server can read and decrypt them, then"
+                                                        + " run:"))
+                                .then(
+                                        Remedy.repeat()
+                                                .with(
+                                                        "--override",
+                                                        "kubernetes-keys",
+                                                        "--reason",
+                                                        "REASON")));
             }
         });
     }
@@ -278,7 +291,7 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
             throw ErrorCode.ETCD_TIMEOUT.error(
                     "cluster %s did not respond: %s".formatted(name, failed.getMessage()),
                     unchanged,
-                    journal.resumeCommand(name) + "  # skips keys that are already restored",
+                    journal.resumeCommand(name).comment("skips keys that are already restored"),
                     failed);
         }
     }

@@ -2,13 +2,15 @@ package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.UnlockedOperation;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.restore.kubernetes.KubeClient;
@@ -214,13 +216,10 @@ public record KubeRestoreService(
     }
 
     private OperatorException notFound(ErrorCode code, String problem) {
-        return code.error(
-                problem,
-                "quorate kube deleted -c %s%s  # lists deletions and the commands that undo them"
-                        .formatted(
-                                scope.name(),
-                                decoder.prefix().isEmpty()
-                                        ? ""
-                                        : " --etcd-prefix " + ShellText.quoted(decoder.prefix())));
+        Remedy list = Subcommand.KUBE_DELETED.on(scope.name());
+        if (!decoder.prefix().isEmpty()) {
+            list = list.with("--etcd-prefix", decoder.prefix());
+        }
+        return code.error(problem, list.comment("lists deletions and the commands that undo them"));
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -23,7 +25,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
     /// Returns empty if Quorate can restore the cluster in place.
     ///
     /// @param restoreCommand selects the restore target, and lacks only a destination
-    public static Optional<ManualRestore> of(Cluster cluster, String restoreCommand, Instant now)
+    public static Optional<ManualRestore> of(Cluster cluster, Remedy restoreCommand, Instant now)
             throws IOException {
 
         if (cluster.can(Capability.REPLACE_DATA)) {
@@ -35,7 +37,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
             var problem =
                     "cannot restore cluster \"%s\" in place: it is external (%s), and Quorate automates this only for kubeadm, systemd units and StatefulSets"
                             .formatted(name, external.installation().label());
-            return Optional.of(after(refusal(problem, ""), cluster, restoreCommand, now));
+            return Optional.of(after(refusal(problem, Remedy.NONE), cluster, restoreCommand, now));
         }
         var nodes =
                 cluster.knownMembers().members().stream()
@@ -46,17 +48,29 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                 refusal(
                         "cannot restore cluster \"%s\" in place: it is external (%s), and its spec lists no hosts"
                                 .formatted(name, external.installation().label()),
-                        """
-                        quorate cluster adopt %1$s --ssh %2$s  # adds the hosts while etcd responds; USER@HOST selects another login
-                        quorate cluster apply -c %1$s -f FILE  # if etcd is down: FILE is a copy of %3$s with spec.hosts
-                        quorate dr runbook -c %1$s  # how to restore it by hand\
-                        """
-                                .formatted(
+                        Subcommand.CLUSTER_ADOPT
+                                .with(
                                         name,
+                                        "--ssh",
                                         nodes.isEmpty()
                                                 ? external.endpoints().getFirst().getHost()
-                                                : nodes,
-                                        cluster.state().specFile()));
+                                                : nodes)
+                                .comment(
+                                        "adds the hosts while etcd responds; USER@HOST selects"
+                                                + " another login")
+                                .then(
+                                        Subcommand.CLUSTER_APPLY
+                                                .on(name)
+                                                .with("-f", "FILE")
+                                                .comment(
+                                                        "if etcd is down: FILE is a copy of %s with spec.hosts"
+                                                                .formatted(
+                                                                        cluster.state()
+                                                                                .specFile())))
+                                .then(
+                                        Subcommand.DR_RUNBOOK
+                                                .on(name)
+                                                .comment("how to restore it by hand")));
         var procedure =
                 external.installation() == Installation.KUBEADM
                         ? List.<String>of()
@@ -69,20 +83,21 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
 
     /// Adds the procedure to the refusal of an installation.
     public static ManualRestore after(
-            OperatorException refusal, Cluster cluster, String restoreCommand, Instant now)
+            OperatorException refusal, Cluster cluster, Remedy restoreCommand, Instant now)
             throws IOException {
-        var toFile = "%s --to-file %s-restored.db".formatted(restoreCommand, cluster.name());
+        var toFile = restoreCommand.with("--to-file", "%s-restored.db".formatted(cluster.name()));
         var lines =
                 OwnerProcedure.of(cluster.spec().requireExternal(), cluster.knownMembers(), now)
-                        .numbered(cluster.name(), toFile);
+                        .numbered(cluster.name(), toFile.text());
         return new ManualRestore(
                 lines,
                 refusal.withRemedy(
-                                toFile + "  # step 1 of the procedure; run the other steps as root")
+                                toFile.comment(
+                                        "step 1 of the procedure; run the other steps as root"))
                         .with("procedure", lines));
     }
 
-    private static OperatorException refusal(String problem, String remedy) {
+    private static OperatorException refusal(String problem, Remedy remedy) {
         return ErrorCode.NOT_APPLICABLE.error(problem, remedy);
     }
 }

@@ -1,7 +1,7 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.app.host.DataProcedure;
 import dev.quorate.ShellText;
+import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;

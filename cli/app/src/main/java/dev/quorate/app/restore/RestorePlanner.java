@@ -1,6 +1,8 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.format.LineageId;
@@ -85,9 +87,8 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
                                     checkpoint.origin(),
                                     checkpoint.kind(),
                                     checkpoint.requested()),
-                    "rerun the unfinished command, or discard the cluster:\n"
-                            + "quorate cluster destroy "
-                            + spec.name());
+                    Remedy.check("rerun the unfinished command, or discard the cluster:")
+                            .then(Subcommand.CLUSTER_DESTROY.on(spec.name())));
         }
         return new RestorePlan(
                 sources.resolver().resume(target, checkpoint.base(), checkpoint.revision()),

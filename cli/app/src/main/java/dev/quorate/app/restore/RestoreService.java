@@ -1,6 +1,8 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
@@ -18,7 +20,6 @@ import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
-import dev.quorate.ShellText;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -179,7 +180,7 @@ public record RestoreService(
         if (Files.exists(file)) {
             throw ErrorCode.ALREADY_EXISTS.error(
                     file + " already exists",
-                    "choose another file name, or move the existing file");
+                    Remedy.check("choose another file name, or move the existing file"));
         }
         // The run first removes the files that a killed run has left there.
         if (!Files.exists(stagingDirectory(file))) {
@@ -360,7 +361,7 @@ public record RestoreService(
         if (!Files.isDirectory(parent)) {
             throw ErrorCode.USAGE.error(
                     "directory %s does not exist".formatted(parent),
-                    "mkdir -p " + ShellText.quoted(parent.toString()));
+                    Remedy.shell("mkdir -p " + ShellText.quoted(parent.toString())));
         }
         var plan = planned.preview().inputs().plan();
         var sources = planned.sources();

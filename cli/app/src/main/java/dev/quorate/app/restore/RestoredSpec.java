@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
@@ -53,7 +54,9 @@ record RestoredSpec(
             throw ErrorCode.USAGE.error(
                     "%s describes cluster '%s', not '%s'"
                             .formatted(file, spec.name(), cluster.name()),
-                    "use --as %s, or change metadata.name in the file".formatted(spec.name()));
+                    Remedy.check(
+                            "use --as %s, or change metadata.name in the file"
+                                    .formatted(spec.name())));
         }
         VersionCompatibility.check(RestorePlanner.backupVersion(plan.point()), spec.version());
         return spec;
@@ -116,9 +119,14 @@ record RestoredSpec(
         throw ErrorCode.STORE_OF_ANOTHER_CLUSTER.error(
                 "the new cluster could not take backups: %s/%s has the backups of another cluster, or its signing key is not in the state directory"
                         .formatted(address, spec.name()),
-                "choose another name with --as, or set another backup.store in the spec for -f\n"
-                    + "to keep the name after losing the state directory, first recover it from the"
-                    + " escrow (docs/guide/encryption.md)");
+                Remedy.check(
+                                "choose another name with --as, or set another backup.store in the"
+                                        + " spec for -f")
+                        .then(
+                                Remedy.check(
+                                        "to keep the name after losing the state directory, first"
+                                                + " recover it from the escrow"
+                                                + " (docs/guide/encryption.md)")));
     }
 
     private boolean belongsToAnotherCluster(StoreAddress address) throws IOException {

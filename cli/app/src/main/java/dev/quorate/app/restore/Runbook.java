@@ -1,8 +1,8 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ControlPlaneBackup;
-import dev.quorate.ShellText;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;

@@ -3,6 +3,8 @@ package dev.quorate.app.snapshot;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
@@ -24,7 +26,6 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Context;
 import dev.quorate.backup.repository.Stores;
@@ -229,8 +230,8 @@ public record SnapshotFileService(
             throw ErrorCode.ALREADY_EXISTS.error(
                     "cannot import %s: backup %s has the same time and revision, but other content"
                             .formatted(snapshot.file(), snapshot.id()),
-                    "touch %s  # then run the same command again"
-                            .formatted(ShellText.quoted(snapshot.file().toString())));
+                    Remedy.shell("touch " + ShellText.quoted(snapshot.file().toString()))
+                            .comment("then run the same command again"));
         }
         if (same.isPresent()) {
             repository.release(same.get().manifest());

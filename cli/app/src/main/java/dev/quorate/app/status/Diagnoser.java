@@ -1,6 +1,8 @@
 package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
@@ -24,7 +26,7 @@ record Diagnoser(Cluster cluster, ClusterView view) {
     /// @param indexes the highest applied index of each member, read before the observation
     Diagnosis diagnose(Map<MemberId, Long> indexes) throws IOException {
         Set<String> stopped = Set.of();
-        Optional<String> remedy = Optional.empty();
+        Optional<Remedy> remedy = Optional.empty();
         Optional<Long> clusterId = Optional.empty();
         if (cluster.can(Capability.CHANGE_MEMBERS) && needsRepair()) {
             ClusterHistory history = cluster.history(new Intent.Repair(), indexes);
@@ -53,7 +55,7 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                         .anyMatch(member -> member.state() != MemberView.State.HEALTHY);
     }
 
-    private Optional<String> insteadOfRepair(ClusterHistory history) throws IOException {
+    private Optional<Remedy> insteadOfRepair(ClusterHistory history) throws IOException {
         var preview = PlanPreview.of(cluster.spec(), view, history, view.at());
         if (preview.end() instanceof Refuse refuse && refuse.code() == ErrorCode.STRAY_LEARNER) {
             // A repair has no use for the learner of an interrupted replacement.
@@ -63,7 +65,7 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                             .open()
                             .filter(each -> each.intent() instanceof Intent.Replace);
             if (open.isPresent()) {
-                return Optional.of("quorate ops resume " + open.get().id());
+                return Optional.of(Subcommand.OPS_RESUME.with(open.get().id()));
             }
         }
         Optional<Refuse> outdated = OutdatedSpec.of(cluster, view);

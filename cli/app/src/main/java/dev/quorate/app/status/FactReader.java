@@ -1,6 +1,8 @@
 package dev.quorate.app.status;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
@@ -10,7 +12,6 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.app.status.model.SecondaryReport;
 import dev.quorate.backup.history.HistoryFindings;
-import dev.quorate.ShellText;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.ArchiveWatermark;
@@ -26,6 +27,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -84,7 +86,7 @@ public record FactReader(
         var diagnosis =
                 new Diagnosis(
                         Set.of(),
-                        Optional.of("quorate cluster status -c " + state.name()),
+                        Optional.of(Subcommand.CLUSTER_STATUS.on(state.name())),
                         Optional.empty(),
                         rolloutOpen(state, backups.spec(), probe.view()));
         var self = new ClusterFacts.DaemonProcess(ProcessHandle.current().pid(), since);
@@ -198,16 +200,13 @@ public record FactReader(
         }
     }
 
-    private Optional<String> outdatedStateCommand(ClusterSpec spec) {
+    private Optional<Remedy> outdatedStateCommand(ClusterSpec spec) {
         if (spec.backup().escrow().isEmpty() || state.store().shared()) {
             return Optional.empty();
         }
         Path directory = state.directory();
         Path quarantine = directory.resolveSibling("").resolveSibling(spec.name() + ".outdated");
-        return Optional.of(
-                "mv"
-                        + ShellText.arguments(
-                                List.of("-T", directory.toString(), quarantine.toString())));
+        return Optional.of(Remedy.shell("mv").with("-T", directory, quarantine));
     }
 
     private Optional<StoreInventory> inventory(ClusterSpec spec) throws IOException {
@@ -256,7 +255,7 @@ public record FactReader(
         return new ClusterFacts.ManagerFacts(
                 daemonState,
                 daemon,
-                ServiceStatus.START_DAEMON,
+                Machine.current().remedies().render(ServiceStatus.START_DAEMON),
                 state.reconcileStatus(),
                 operation,
                 state.suspensions(),

@@ -1,7 +1,8 @@
 package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.ShellText;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -68,8 +69,12 @@ public final class IncompleteLifecycle {
                                                         ? "creation"
                                                         : "restore",
                                                 cluster.name()),
-                                "%s  # resume it\nquorate cluster destroy %s  # or abandon it"
-                                        .formatted(resumeCommand(cluster), cluster.name())))
+                                resumeCommand(cluster)
+                                        .comment("resume it")
+                                        .or(
+                                                Subcommand.CLUSTER_DESTROY
+                                                        .on(cluster.name())
+                                                        .comment("abandon it"))))
                 : Optional.empty();
     }
 
@@ -81,25 +86,28 @@ public final class IncompleteLifecycle {
                                 ErrorCode.UNFINISHED,
                                 "the destruction of cluster \"%s\" has not finished"
                                         .formatted(cluster.name()),
-                                "quorate cluster destroy %1$s  # finish it\nquorate cluster apply -c %1$s  # or keep the cluster"
-                                        .formatted(cluster.name())))
+                                Subcommand.CLUSTER_DESTROY
+                                        .on(cluster.name())
+                                        .comment("finish it")
+                                        .or(
+                                                Subcommand.CLUSTER_APPLY
+                                                        .on(cluster.name())
+                                                        .comment("keep the cluster"))))
                 : Optional.empty();
     }
 
     /// Returns the command that resumes. A creation resumes from its stored spec, but a restore
     /// needs its original command line.
-    private static String resumeCommand(Cluster cluster) throws IOException {
+    private static Remedy resumeCommand(Cluster cluster) throws IOException {
         if (cluster.record().origin().isEmpty()) {
-            return "quorate cluster create %s -f %s"
-                    .formatted(
-                            cluster.name(),
-                            ShellText.quoted(cluster.state().specFile().toString()));
+            return Subcommand.CLUSTER_CREATE.with(
+                    cluster.name(), "-f", cluster.state().specFile().toString());
         }
         return cluster.state().journal().operations().reversed().stream()
                 .filter(operation ->
                         operation.planned() && operation.intent() instanceof Intent.Restore)
                 .findFirst()
-                .map(operation -> "quorate " + operation.command())
-                .orElse("run the original `quorate restore run` command again");
+                .map(operation -> Remedy.rerun(operation.command()))
+                .orElse(Remedy.check("run the original `quorate restore run` command again"));
     }
 }

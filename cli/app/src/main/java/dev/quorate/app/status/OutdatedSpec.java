@@ -1,6 +1,7 @@
 package dev.quorate.app.status;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
@@ -44,20 +45,27 @@ public final class OutdatedSpec {
                                         .formatted(
                                                 Text.count(spec.members(), "member"),
                                                 voters.size()),
-                                "quorate cluster scale %d -c %s  # keeps all members%s"
-                                        .formatted(
-                                                voters.size() | 1,
-                                                spec.name(),
-                                                voters.size() % 2 == 0 ? " and adds one" : ""))
+                                Subcommand.CLUSTER_SCALE
+                                        .on(spec.name())
+                                        .with(voters.size() | 1)
+                                        .comment(
+                                                "keeps all members%s"
+                                                        .formatted(
+                                                                voters.size() % 2 == 0
+                                                                        ? " and adds one"
+                                                                        : "")))
                         : new Refuse(
                                 ErrorCode.TOO_MANY_VOTERS,
                                 "the stored spec may be outdated: it has no host for "
                                         + String.join(", ", unknown),
-                                "quorate cluster apply -c %s -f SPEC  # with all %d members, and the hosts of %s"
-                                        .formatted(
-                                                spec.name(),
-                                                voters.size(),
-                                                String.join(", ", unknown))));
+                                Subcommand.CLUSTER_APPLY
+                                        .on(spec.name())
+                                        .with("-f", "SPEC")
+                                        .comment(
+                                                "with all %s members, and the hosts of %s"
+                                                        .formatted(
+                                                                voters.size(),
+                                                                String.join(", ", unknown)))));
     }
 
     /// Refuses a plan that starts members and then removes some, before any member list is known.
@@ -77,8 +85,9 @@ public final class OutdatedSpec {
                         ErrorCode.TOO_MANY_VOTERS,
                         "the stored spec may be outdated: it has %s, but the hosts have %d"
                                 .formatted(Text.count(desired, "member"), members),
-                        "quorate member start -c %s  # starts the members, and removes none"
-                                .formatted(cluster.name())));
+                        Subcommand.MEMBER_START
+                                .on(cluster.name())
+                                .comment("starts the members, and removes none")));
     }
 
     /// Returns whether the stored spec was edited, or a change of members was interrupted.

@@ -1,7 +1,8 @@
 package dev.quorate.app.status;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
-import dev.quorate.manager.release.Machine;
 
 import java.time.Duration;
 
@@ -9,10 +10,12 @@ import java.time.Duration;
 /// reads it to learn whether the running daemon has reached each cluster and its backup store.
 public record ServiceStatus(String text) {
     /// The remedy for a daemon that is not running.
-    public static final String START_DAEMON =
-            Machine.current().container()
-                    ? "quorate daemon run  # as the command of a container"
-                    : "quorate daemon install  # or, without systemd: quorate daemon run";
+    public static final Remedy START_DAEMON =
+            Subcommand.DAEMON_INSTALL
+                    .run()
+                    .comment("or, without systemd: quorate daemon run")
+                    .inContainer(
+                            Subcommand.DAEMON_RUN.run().comment("as the command of a container"));
 
     private static final String OK = "OK: ";
     private static final String FAILING = "Failing: ";

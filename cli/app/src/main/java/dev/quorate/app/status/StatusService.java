@@ -202,6 +202,6 @@ public record StatusService(
         var error = Errors.toOperatorException(cause);
         progress.warning(
                 "%s: %s".formatted(cluster, Text.printable(error.problem().replace("\n", "; "))));
-        error.remedy().lines().forEach(progress::next);
+        progress.next(error.remedy());
     }
 }

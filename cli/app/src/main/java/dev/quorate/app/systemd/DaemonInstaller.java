@@ -8,14 +8,16 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.Stopwatch;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.app.status.ServiceStatus;
-import dev.quorate.ShellText;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.release.ExternalCommand;
@@ -107,8 +109,11 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
             throw refusal(
                     Failure.REFUSED,
                     file + " is a link, or has a layout that Quorate cannot edit",
-                    "set these options in the file, then run the same command again:\n"
-                            + String.join("\n", options.lines()));
+                    Remedy.check("set these options in the file, then run the same command again:")
+                            .then(
+                                    options.lines().stream()
+                                            .map(Remedy::check)
+                                            .collect(Remedy.inOrder())));
         }
         if (!installed.isEmpty()) {
             changes.addAll(differences(installed, unit.lines().toList()));
@@ -174,7 +179,7 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
             throw refusal(
                     Failure.REFUSED,
                     "systemd is not running on this machine",
-                    "quorate daemon run  # under your own process supervisor");
+                    Subcommand.DAEMON_RUN.run().comment("under your own process supervisor"));
         }
         var home = plan.stateDirectory().toString();
         if (!machine.root()) {
@@ -183,13 +188,16 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
             throw refusal(
                     Failure.HOST_ACCESS,
                     "only root can write " + plan.unitFile(),
-                    "sudo %sQUORATE_HOME=%s quorate %s"
-                            .formatted(
-                                    preserved.isEmpty()
-                                            ? ""
-                                            : "--preserve-env=" + String.join(",", preserved) + " ",
-                                    ShellText.quoted(home),
-                                    arguments));
+                    Remedy.shell(
+                            "sudo %sQUORATE_HOME=%s quorate %s"
+                                    .formatted(
+                                            preserved.isEmpty()
+                                                    ? ""
+                                                    : "--preserve-env="
+                                                            + String.join(",", preserved)
+                                                            + " ",
+                                            ShellText.quoted(home),
+                                            arguments)));
         }
         if (Files.exists(plan.unitFile())
                 && !Files.readAllLines(plan.unitFile())
@@ -198,9 +206,13 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
                     Failure.REFUSED,
                     "%s exists and is not for the state directory %s"
                             .formatted(plan.unitFile(), home),
-                    "systemctl cat quorate  # then set QUORATE_HOME to its state directory\n"
-                            + "systemctl disable --now quorate && rm %s  # or remove that daemon"
-                                    .formatted(plan.unitFile()));
+                    Remedy.shell("systemctl cat quorate")
+                            .comment("then set QUORATE_HOME to its state directory")
+                            .or(
+                                    Remedy.shell(
+                                                    "systemctl disable --now quorate && rm "
+                                                            + plan.unitFile())
+                                            .comment("remove that daemon")));
         }
         // A wrong key must not replace one that works.
         if (plan.variables().contains("AWS_SECRET_ACCESS_KEY")
@@ -214,7 +226,7 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
         }
     }
 
-    private static OperatorException refusal(Failure failure, String cause, String remedy) {
+    private static OperatorException refusal(Failure failure, String cause, Remedy remedy) {
         return ErrorCode.SERVICE_NOT_INSTALLED
                 .error("cannot install the daemon: " + cause, remedy)
                 .as(failure);
@@ -298,7 +310,7 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
                 problem,
                 "The unit stays installed and keeps retrying. Backups may not be taken until this"
                         + " is fixed.",
-                "journalctl -u quorate -n 50 --no-pager  # fix the cause, then run the same command"
-                        + " again");
+                Remedy.shell("journalctl -u quorate -n 50 --no-pager")
+                        .comment("fix the cause, then run the same command again"));
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.app.systemd;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 
 import java.nio.file.Path;
@@ -136,7 +137,7 @@ final class UnitFiles {
         if (value.chars().anyMatch(Character::isISOControl)) {
             throw ErrorCode.USAGE.error(
                     "cannot install the daemon: %s contains a control character".formatted(name),
-                    "correct the value, then run the same command again");
+                    Remedy.check("correct the value, then run the same command again"));
         }
     }
 }

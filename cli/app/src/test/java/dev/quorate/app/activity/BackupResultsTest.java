@@ -2,6 +2,7 @@ package dev.quorate.app.activity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.inventory.BackupTimeline.Coverage;
 import dev.quorate.app.inventory.BackupTimeline.Snapshot;
@@ -178,7 +179,7 @@ class BackupResultsTest {
                 day(day),
                 result,
                 "",
-                "",
+                Remedy.NONE,
                 "test");
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.app.activity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.TestState;
 import dev.quorate.app.activity.MinuteFile.Minute;
 import dev.quorate.app.backup.DeletionBurst;
@@ -36,8 +37,8 @@ class RestoreAdvisorTest {
                 Instant.ofEpochSecond(first),
                 Instant.ofEpochSecond(last),
                 true,
-                "",
-                "");
+                Remedy.NONE,
+                Remedy.NONE);
     }
 
     /// Returns the first and last minute of the spike at minute 30.

@@ -213,7 +213,7 @@ class EtcdDiscoveryTest {
     void refusesIfNothingIsFound() {
         var error = catchThrowableOfType(OperatorException.class, this::discover);
         assertThat(error.code()).isEqualTo(ErrorCode.DISCOVERY_FAILED);
-        assertThat(error.remedy()).contains("--endpoints");
+        assertThat(error.remedy().text()).contains("--endpoints");
     }
 
     @Test

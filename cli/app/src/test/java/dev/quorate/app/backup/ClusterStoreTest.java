@@ -79,7 +79,7 @@ class ClusterStoreTest {
                         refusal -> {
                             assertThat(refusal.code()).isEqualTo(ErrorCode.STORE_NOT_MOUNTED);
                             assertThat(refusal.problem()).contains("20260102T030405.678Z-41");
-                            assertThat(refusal.remedy())
+                            assertThat(refusal.remedy().text())
                                     .contains("\nmkdir -m 700 -p " + folder + "  # ");
                         });
 

@@ -16,8 +16,8 @@ class QuarantineServiceTest {
         var full = new IOException("No space left on device");
 
         assertThat(QuarantineService.diskFull(full, directory))
-                .hasValueSatisfying(
-                        refusal -> assertThat(refusal.remedy()).contains("journalctl --vacuum"));
+                .hasValueSatisfying(refusal ->
+                        assertThat(refusal.remedy().text()).contains("journalctl --vacuum"));
         assertThat(QuarantineService.diskFull(new IOException("broken"), directory)).isEmpty();
     }
 }

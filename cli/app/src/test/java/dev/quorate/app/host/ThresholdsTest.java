@@ -79,7 +79,7 @@ class ThresholdsTest {
                                 Thresholds.openFiles(10),
                                 Thresholds.clock(Instant.EPOCH, Duration.ZERO),
                                 Thresholds.programs(List.of("sh"), List.of("sh"))))
-                .allSatisfy(result -> assertThat(result.remedy()).isNotEmpty());
+                .allSatisfy(result -> assertThat(result.remedy().text()).isNotEmpty());
     }
 
     @Test

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.restore.DrillServiceTest;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.schedule.Job.Outcome;
@@ -68,12 +70,12 @@ class DrillJobTest {
                 ErrorCode.BACKUP_DAMAGED.error(
                         "backup x is corrupt",
                         "Nothing was written.",
-                        "use the previous backup: --to-snapshot w");
+                        Remedy.check("use the previous backup: --to-snapshot w"));
 
         assertThat(DrillJob.outcome(drill, Optional.of(damage)))
                 .isEqualTo(
                         Outcome.warning(
-                                "FAILED: backup x is corrupt", "quorate backup now -c dev"));
+                                "FAILED: backup x is corrupt", Subcommand.BACKUP_NOW.on("dev")));
     }
 
     /// Reports an interruption in the same preemption as the S3 store.

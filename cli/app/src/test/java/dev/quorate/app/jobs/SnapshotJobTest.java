@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.app.restore.DrillServiceTest;
 import dev.quorate.backup.capture.SnapshotBackup.Result;
 
@@ -24,7 +25,7 @@ class SnapshotJobTest {
                 ErrorCode.SNAPSHOT_CORRUPT.error(
                         "the snapshot from member dev-2 is corrupt",
                         "It was not stored.",
-                        "quorate member replace dev-2 -c dev");
+                        Subcommand.MEMBER_REPLACE.on("dev").with("dev-2"));
 
         var outcome = SnapshotJob.outcome(skippingMember(corrupt.problem(), Optional.of(corrupt)));
 
@@ -33,7 +34,7 @@ class SnapshotJobTest {
                 .isEqualTo(
                         "backup %s was created, but the snapshot from member dev-2 is corrupt"
                                 .formatted(DrillServiceTest.BASE.id()));
-        assertThat(outcome.remedy()).isEqualTo("quorate member replace dev-2 -c dev");
+        assertThat(outcome.remedy().text()).isEqualTo("quorate member replace dev-2 -c dev");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.app.TestState;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.state.ClusterRecord;
@@ -39,7 +40,7 @@ class InPlaceErrorsTest {
 
         assertThat(error.problem()).isEqualTo(mismatch().problem());
         assertThat(error.unchanged()).contains("serve unverified data", "Do not let clients use");
-        assertThat(error.remedy())
+        assertThat(error.remedy().text())
                 .startsWith("quorate restore undo -c prod")
                 .doesNotContain(RESTORE, "destroy");
     }
@@ -51,7 +52,7 @@ class InPlaceErrorsTest {
                         mismatch(),
                         running(Request.UNDO, "restore undo -c prod").withMismatch("differs"));
 
-        assertThat(error.remedy()).contains("--to-revision").doesNotContain("restore undo");
+        assertThat(error.remedy().text()).contains("--to-revision").doesNotContain("restore undo");
     }
 
     @Test
@@ -61,7 +62,8 @@ class InPlaceErrorsTest {
         var error = InPlaceErrors.unverified(denied, restoring());
 
         assertThat(error.unchanged()).contains("serve unverified data");
-        assertThat(error.remedy()).containsSubsequence("certs renew", RESTORE, "restore undo");
+        assertThat(error.remedy().text())
+                .containsSubsequence("certs renew", RESTORE, "restore undo");
     }
 
     @Test
@@ -69,19 +71,22 @@ class InPlaceErrorsTest {
         var failed =
                 ErrorCode.STEP_FAILED.error(
                         "prod-1 exited",
-                        "quorate member logs prod-1 -c prod\nquorate cluster destroy prod");
+                        Subcommand.MEMBER_LOGS
+                                .on("prod")
+                                .with("prod-1")
+                                .then(Subcommand.CLUSTER_DESTROY.on("prod")));
 
         var error = InPlaceErrors.unfinished(failed, restoring());
 
         assertThat(error.unchanged()).contains("may be stopped");
-        assertThat(error.remedy())
+        assertThat(error.remedy().text())
                 .containsSubsequence("member logs", RESTORE, "restore undo")
                 .doesNotContain("destroy");
     }
 
     private static OperatorException mismatch() {
         return ErrorCode.VERIFICATION_FAILED.error(
-                "found 1 key, expected 2", "quorate cluster destroy prod");
+                "found 1 key, expected 2", Subcommand.CLUSTER_DESTROY.on("prod"));
     }
 
     private static ClusterRecord restoring() {

@@ -1,6 +1,7 @@
 package dev.quorate.web.pages;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
@@ -232,10 +233,10 @@ public record Pages(
     }
 
     private Response notFound() {
-        return error(404, "page not found", "");
+        return error(404, "page not found", Remedy.NONE);
     }
 
-    private Response error(int status, String problem, String remedy) {
+    private Response error(int status, String problem, Remedy remedy) {
         var frame =
                 new Frame(
                         "Error",

@@ -2,6 +2,7 @@ package dev.quorate.web.pages;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.web.Request;
 import dev.quorate.web.pages.Frame.Link;
@@ -80,7 +81,8 @@ record TimeRange(Instant from, Instant to, boolean preset) {
 
     private static OperatorException invalid(String name, String value, String expected) {
         return ErrorCode.USAGE.error(
-                "invalid parameter %s=%s: expected %s".formatted(name, value, expected), "");
+                "invalid parameter %s=%s: expected %s".formatted(name, value, expected),
+                Remedy.NONE);
     }
 
     static TimeRange fixed(Instant from, Duration length) {

@@ -1,5 +1,6 @@
 package dev.quorate.daemon.metrics;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -238,7 +239,7 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
     }
 
     static ReconcileStatus decision(String kind, String code) {
-        return ReconcileStatus.of(kind, code, "why", "", NOW, Optional.empty());
+        return ReconcileStatus.of(kind, code, "why", Remedy.NONE, NOW, Optional.empty());
     }
 
     static ArchiverStatus archive() {

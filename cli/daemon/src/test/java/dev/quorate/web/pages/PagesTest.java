@@ -9,6 +9,7 @@ import static dev.quorate.web.pages.SampleRecords.writes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.TestState;
 import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.activity.KeyUsage;
@@ -151,7 +152,8 @@ class PagesTest {
                         List.of(),
                         List.of(
                                 new RestoreAdvice.Command(
-                                        "Restore", "quorate restore keys --prefix " + MARKUP)),
+                                        "Restore",
+                                        Remedy.shell("quorate restore keys --prefix " + MARKUP))),
                         List.of(MARKUP));
 
         var keys =

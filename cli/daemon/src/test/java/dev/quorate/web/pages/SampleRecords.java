@@ -1,5 +1,6 @@
 package dev.quorate.web.pages;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
@@ -46,7 +47,7 @@ final class SampleRecords {
                 "",
                 message,
                 Optional.of(NOW.minusSeconds(90)),
-                Optional.of(remedy));
+                Optional.of(remedy.lines().map(Remedy::shell).collect(Remedy.inOrder())));
     }
 
     /// Returns a cluster with three members, of which the first `healthy` respond.

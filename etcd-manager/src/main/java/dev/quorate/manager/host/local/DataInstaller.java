@@ -3,6 +3,7 @@ package dev.quorate.manager.host.local;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.HostFacts;
 
@@ -29,8 +30,11 @@ final class DataInstaller {
                 throw ErrorCode.DATA_PRESENT.error(
                         "cannot install restored data: %s already exists".formatted(paths.member()),
                         "Nothing was moved.",
-                        "quorate member list -c NAME  # find the owner of the data; replacing the"
-                                + " member or destroying its cluster quarantines it");
+                        Subcommand.MEMBER_LIST
+                                .on("NAME")
+                                .comment(
+                                        "find the owner of the data; replacing the member or"
+                                                + " destroying its cluster quarantines it"));
             }
             if (DataDirInspector.of(prepared) != HostFacts.Data.PRESENT) {
                 throw new IllegalArgumentException(prepared + " contains no etcd WAL");

@@ -2,6 +2,7 @@ package dev.quorate.manager.host.local;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
@@ -46,11 +47,11 @@ final class DirectoryLock implements AutoCloseable {
         throw ErrorCode.DATA_IN_USE.error(
                 "cannot %s: %s is in use by another process".formatted(action, paths.dataDir()),
                 "Nothing was moved.",
-                "%s\nfuser -v '%s'  # shows the process that holds the lock"
-                        .formatted(
-                                IdentityFile.stopCommand(paths)
-                                        .orElse("wait for the process to exit, or stop it"),
-                                paths.lock()));
+                IdentityFile.stopCommand(paths)
+                        .orElse(Remedy.check("wait for the process to exit, or stop it"))
+                        .then(
+                                Remedy.shell("fuser -v '%s'".formatted(paths.lock()))
+                                        .comment("shows the process that holds the lock")));
     }
 
     /// `cat` runs only once the lock is held, so an echo confirms the lock.

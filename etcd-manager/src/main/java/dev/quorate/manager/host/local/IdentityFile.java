@@ -1,6 +1,8 @@
 package dev.quorate.manager.host.local;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.IdentityFormat;
 import dev.quorate.manager.host.IdentityRecord;
@@ -52,10 +54,9 @@ public final class IdentityFile {
 
     /// Returns the command that stops the member of a data directory, or empty if no record
     /// identifies the member.
-    static Optional<String> stopCommand(MemberPaths paths) throws IOException {
+    static Optional<Remedy> stopCommand(MemberPaths paths) throws IOException {
         return read(paths.identityRecord()) instanceof MemberRecord.Present(var known)
-                ? Optional.of(
-                        "quorate member stop %s -c %s".formatted(known.member(), known.cluster()))
+                ? Optional.of(Subcommand.MEMBER_STOP.on(known.cluster()).with(known.member()))
                 : Optional.empty();
     }
 

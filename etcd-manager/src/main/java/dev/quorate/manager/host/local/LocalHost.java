@@ -3,6 +3,7 @@ package dev.quorate.manager.host.local;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.host.Device;
 import dev.quorate.manager.host.FailureClassifier;
@@ -209,8 +210,8 @@ public final class LocalHost implements Hosts {
                         .formatted(
                                 member.get().pid(), paths.dataDir(), Text.duration(KILL_TIMEOUT)),
                 "The member's data was not changed.",
-                "ps -o user,stat,wchan,args -p %d  # shows its owner and what it is waiting for"
-                        .formatted(member.get().pid()));
+                Remedy.shell("ps -o user,stat,wchan,args -p " + member.get().pid())
+                        .comment("shows its owner and what it is waiting for"));
     }
 
     @Override
@@ -284,7 +285,8 @@ public final class LocalHost implements Hosts {
             throw ErrorCode.TIMED_OUT.error(
                     "the start guard for %s has not finished after %s; the disk may be hanging"
                             .formatted(paths.dataDir(), Text.duration(GUARD_TIMEOUT)),
-                    "fuser -v '%s'  # shows the blocked process".formatted(paths.lock()));
+                    Remedy.shell("fuser -v '%s'".formatted(paths.lock()))
+                            .comment("shows the blocked process"));
         }
     }
 

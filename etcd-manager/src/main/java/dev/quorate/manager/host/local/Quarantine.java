@@ -4,6 +4,8 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
@@ -127,7 +129,7 @@ final class Quarantine {
             throw ErrorCode.NOT_FOUND.error(
                     "%s contains no quarantined data named '%s'".formatted(paths.dataDir(), name),
                     "Nothing was deleted.",
-                    "quorate member quarantine list -c NAME");
+                    Subcommand.MEMBER_QUARANTINE_LIST.on("NAME"));
         }
         var user = processes.etcdOn(directory);
         if (user.isPresent()) {
@@ -196,7 +198,7 @@ final class Quarantine {
     }
 
     private static OperatorException inUse(
-            Path directory, ProcessTable.Entry user, String action, String remedy) {
+            Path directory, ProcessTable.Entry user, String action, Remedy remedy) {
         return ErrorCode.DATA_IN_USE.error(
                 "cannot %s: etcd (PID %d) is running on %s"
                         .formatted(action, user.pid(), directory),
@@ -210,8 +212,19 @@ final class Quarantine {
         return ErrorCode.HOST_NOT_WRITABLE.error(
                 "cannot quarantine the data in %s: %s".formatted(paths.dataDir(), describe(cause)),
                 "Nothing was deleted.",
-                "give this user write access to the directory\nif a disk error made it read-only, unmount it, repair it and mount it again\nmv '%1$s' '%1$s.lost'  # only if the disk is lost\nthen run the same command again"
-                        .formatted(paths.identityRecord()),
+                Remedy.check("give this user write access to the directory")
+                        .then(
+                                Remedy.check(
+                                        "if a disk error made it read-only, unmount it, repair it"
+                                                + " and mount it again"))
+                        .then(
+                                Remedy.shell(
+                                                "mv '%s' '%s.lost'"
+                                                        .formatted(
+                                                                paths.identityRecord(),
+                                                                paths.identityRecord()))
+                                        .comment("only if the disk is lost"))
+                        .then(Remedy.RETRY),
                 cause);
     }
 
@@ -225,7 +238,7 @@ final class Quarantine {
         };
     }
 
-    private static String killCommand(ProcessTable.Entry user) {
-        return "kill %d  # check who owns this process first".formatted(user.pid());
+    private static Remedy killCommand(ProcessTable.Entry user) {
+        return Remedy.shell("kill " + user.pid()).comment("check who owns this process first");
     }
 }

@@ -4,6 +4,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
@@ -65,8 +66,9 @@ public record ScratchAccount(int id) {
                     "cannot run the copied etcd binaries as an unprivileged user: "
                             + obstacle.get(),
                     "Nothing was started.",
-                    "quorate etcd install %s --from FILE  # an official release archive"
-                            .formatted(binaries.version().runnable()));
+                    Subcommand.ETCD_INSTALL
+                            .with(binaries.version().runnable(), "--from", "FILE")
+                            .comment("an official release archive"));
         }
         return Optional.of(account).filter(_ -> obstacle.isEmpty());
     }

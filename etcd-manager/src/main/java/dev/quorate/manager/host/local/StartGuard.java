@@ -3,6 +3,7 @@ package dev.quorate.manager.host.local;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
@@ -180,7 +181,8 @@ final class StartGuard {
                 "the start guard for %s (PID %d) has not finished after %s; the disk of %s may be hanging"
                         .formatted(member, pid, Text.duration(TIMEOUT), paths.dataDir()),
                 "The start guard is still running and may yet start the member.",
-                "quorate member list -c %s  # if the member has not started, check the disk"
-                        .formatted(launch.identity().cluster()));
+                Subcommand.MEMBER_LIST
+                        .on(launch.identity().cluster())
+                        .comment("if the member has not started, check the disk"));
     }
 }

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
@@ -47,8 +49,8 @@ public record ExternalNode(
     }
 
     /// Returns a command for the operator to run as root on a node.
-    public static String on(HostSpec host, String command) {
-        return "sudo %s  # on node %s".formatted(command, host.name());
+    public static Remedy on(HostSpec host, String command) {
+        return Remedy.shell("sudo " + command).comment("on node " + host.name());
     }
 
     /// Decodes text that a script has printed in Base64.
@@ -184,7 +186,7 @@ public record ExternalNode(
         arguments.addAll(call);
         try {
             var result =
-                    new SshConnection(host, stateRoot, "-c " + cluster)
+                    new SshConnection(host, stateRoot, Subcommand.HOST_TRUST.on(cluster))
                             .run(HostScript.of(text), arguments, payload, deadline, output);
             if (result.exitCode() != 0) {
                 var reason = result.err().strip().lines().reduce((_, last) -> last);
@@ -204,6 +206,6 @@ public record ExternalNode(
     private OperatorException failed(ErrorCode code, String action, String reason) {
         return code.error(
                 "cannot %s on node %s: %s".formatted(action, host.name(), Text.printable(reason)),
-                "quorate host check -c " + cluster);
+                Subcommand.HOST_CHECK.on(cluster));
     }
 }

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.Deadline;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Waiting;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
@@ -85,16 +87,15 @@ public final class SshConnection {
 
     /// Does not connect yet.
     public SshConnection(HostSpec host, Path stateRoot) {
-        this(host, stateRoot, "");
+        this(host, stateRoot, Subcommand.HOST_TRUST.run());
     }
 
-    /// @param specOption selects the host's spec in the `quorate host trust` command of a remedy,
-    ///   such as `-c prod`
-    public SshConnection(HostSpec host, Path stateRoot, String specOption) {
+    /// @param trust the `host trust` command that covers this host
+    public SshConnection(HostSpec host, Path stateRoot, Remedy trust) {
         this.target = host.ssh().orElse(SshTarget.of(host.address()));
         this.local = host.local();
         this.stateRoot = stateRoot.toAbsolutePath();
-        this.failures = new SshFailures(target, local, host.name(), specOption, knownHosts());
+        this.failures = new SshFailures(target, local, host.name(), trust, knownHosts());
     }
 
     /// Returns the file in which this host's key is recorded.

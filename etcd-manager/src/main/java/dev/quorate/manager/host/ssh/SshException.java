@@ -2,6 +2,7 @@ package dev.quorate.manager.host.ssh;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -28,8 +29,8 @@ public final class SshException extends IOException {
     }
 
     /// Returns the steps that fix the login, or empty unless the host answered.
-    public Optional<String> refusalRemedy() {
-        return Optional.of(error.remedy().replace("\nthen run the same command again", ""))
+    public Optional<Remedy> refusalRemedy() {
+        return Optional.of(error.remedy().without(Remedy.RETRY.steps()::contains))
                 .filter(_ ->
                         isRejection()
                                 || error.code() == ErrorCode.SSH_HOST_KEY_CHANGED

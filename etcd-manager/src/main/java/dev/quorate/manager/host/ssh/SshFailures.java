@@ -1,6 +1,7 @@
 package dev.quorate.manager.host.ssh;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.SshTarget;
 
@@ -14,8 +15,7 @@ import java.util.regex.Pattern;
 
 /// Turns the debug log of a failed `ssh` into an exception. Only a silent machine gives a
 /// [ConnectException].
-record SshFailures(
-        SshTarget target, boolean local, String host, String specOption, Path knownHosts) {
+record SshFailures(SshTarget target, boolean local, String host, Remedy trust, Path knownHosts) {
 
     private static final String UNCHANGED = "The command did not run on the host.";
     private static final String UNKNOWN =
@@ -47,15 +47,14 @@ record SshFailures(
             return failure(
                     ErrorCode.SSH_SUDO_FAILED,
                     reason,
-                    "run the same command as root, or allow sudo without a password");
+                    Remedy.check("run the same command as root, or allow sudo without a password"));
         }
         if (log.contains(SshConnection.LOGGED_IN) && reason.contains("sudo")) {
             return failure(
                     ErrorCode.SSH_SUDO_FAILED,
                     reason,
-                    "allow sudo without a password, or log in as root\n"
-                            + login()
-                            + " sudo -n true");
+                    Remedy.check("allow sudo without a password, or log in as root")
+                            .then(Remedy.shell("%s sudo -n true".formatted(login()))));
         }
         if (log.contains("Host key verification failed")) {
             return hostKey(log);
@@ -65,7 +64,8 @@ record SshFailures(
             return failure(
                     ErrorCode.SSH_LOGIN_FAILED,
                     key.map("cannot read the identity file %s"::formatted).orElse(reason),
-                    login() + " true  # must work without a prompt; check the SSH user and key");
+                    Remedy.shell("%s true".formatted(login()))
+                            .comment("must work without a prompt; check the SSH user and key"));
         }
         if (isSilentBehindJumpHost(log)) {
             return silent("no answer through the jump host");
@@ -83,7 +83,7 @@ record SshFailures(
                         ? ErrorCode.SSH_LOGIN_TIMEOUT
                         : ErrorCode.SSH_FAILED,
                 reason,
-                login() + " true");
+                Remedy.shell("%s true".formatted(login())));
     }
 
     /// @param log the standard error of an ssh that had not started the script at the deadline
@@ -119,7 +119,7 @@ record SshFailures(
         return failure(
                 ErrorCode.TOOL_MISSING,
                 String.valueOf(cause.getMessage()),
-                "install the OpenSSH client (openssh-client)");
+                Remedy.check("install the OpenSSH client (openssh-client)"));
     }
 
     private ConnectException silent(String reason) {
@@ -127,7 +127,7 @@ record SshFailures(
                 failure(
                                 ErrorCode.HOST_UNREACHABLE,
                                 reason,
-                                login() + " true\nthen run the same command again")
+                                Remedy.shell("%s true".formatted(login())).then(Remedy.RETRY))
                         .error();
         var silent = new ConnectException(error.problem());
         silent.initCause(error.withUnchanged(UNKNOWN));
@@ -137,7 +137,7 @@ record SshFailures(
     private SshException hostKey(String log) {
         var offered = OFFERED.matcher(log);
         var fingerprint = offered.find() ? offered.group(1) : "unknown";
-        var trust = ("quorate host trust " + specOption).strip();
+
         var recorded = RECORDED.matcher(log);
         return recorded.find()
                 ? failure(
@@ -150,11 +150,10 @@ record SshFailures(
                                         recorded.group(1),
                                         recorded.group(2),
                                         fingerprint),
-                        trust
-                                + " --replace "
-                                + host
-                                + "  # only if the host was reinstalled; otherwise the connection"
-                                + " may be intercepted")
+                        trust.with("--replace", host)
+                                .comment(
+                                        "only if the host was reinstalled; otherwise the connection"
+                                                + " may be intercepted"))
                 : failure(
                         ErrorCode.SSH_HOST_KEY_UNKNOWN,
                         "the host key %s is not trusted".formatted(fingerprint),
@@ -178,10 +177,10 @@ record SshFailures(
                 code.error(
                         problem(reason),
                         UNKNOWN,
-                        login() + " true\nthen run the same command again"));
+                        Remedy.shell("%s true".formatted(login())).then(Remedy.RETRY)));
     }
 
-    SshException failure(ErrorCode code, String reason, String remedy) {
+    SshException failure(ErrorCode code, String reason, Remedy remedy) {
         return new SshException(code.error(problem(reason), UNCHANGED, remedy));
     }
 

@@ -2,6 +2,8 @@ package dev.quorate.manager.host.ssh;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.certs.KeyPairDirectory;
 import dev.quorate.certs.MemberFiles;
@@ -453,7 +455,7 @@ public final class SshHost implements Hosts {
                         "host %s rejected a change because another manager has taken over cluster \"%s\""
                                 .formatted(host.name(), owner.cluster()),
                         "The change was not made.",
-                        "quorate cluster status -c " + owner.cluster());
+                        Subcommand.CLUSTER_STATUS.on(owner.cluster()));
             }
             fence.orElseThrow().raiseAbove(inherited.get());
         }
@@ -484,7 +486,8 @@ public final class SshHost implements Hosts {
                         List.of(owner.cluster(), owner.clusterUid(), epoch, host.dataDir().text()));
         arguments.addAll(call);
         try {
-            return new SshConnection(host, owner.stateRoot(), "-c " + owner.cluster())
+            return new SshConnection(
+                            host, owner.stateRoot(), Subcommand.HOST_TRUST.on(owner.cluster()))
                     .run(script, arguments, payload, deadline, outputFile);
         } catch (InterruptedException _) {
             // The local host reports an interrupted file operation in the same way.
@@ -508,12 +511,14 @@ public final class SshHost implements Hosts {
         var remedy =
                 switch (code.failure()) {
                     case REFUSED ->
-                            "quorate member list -c %s  # shows what is on each host"
-                                    .formatted(owner.cluster());
-                    case NOT_FOUND -> "quorate member quarantine list -c " + owner.cluster();
+                            Subcommand.MEMBER_LIST
+                                    .on(owner.cluster())
+                                    .comment("shows what is on each host");
+                    case NOT_FOUND -> Subcommand.MEMBER_QUARANTINE_LIST.on(owner.cluster());
                     default ->
-                            "%1$sjournalctl -n 50\n%1$sdf -h\nthen run the same command again"
-                                    .formatted(sudo(host));
+                            Remedy.shell("%sjournalctl -n 50".formatted(sudo(host)))
+                                    .then(Remedy.shell("%sdf -h".formatted(sudo(host))))
+                                    .then(Remedy.RETRY);
                 };
         return code.error(
                 "cannot %s on host %s: %s".formatted(action, host.name(), reason),
@@ -523,7 +528,10 @@ public final class SshHost implements Hosts {
 
     private SshException unreadable(HostSpec host, String reason) {
         return failures(host)
-                .failure(ErrorCode.HOST_INSPECTION_FAILED, reason, sudo(host) + "systemctl status");
+                .failure(
+                        ErrorCode.HOST_INSPECTION_FAILED,
+                        reason,
+                        Remedy.shell("%ssystemctl status".formatted(sudo(host))));
     }
 
     /// Returns the script's own message, or else the first error, because later ones are its

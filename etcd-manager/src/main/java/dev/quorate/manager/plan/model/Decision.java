@@ -3,6 +3,7 @@ package dev.quorate.manager.plan.model;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.observe.Quorum;
 
 import java.time.Instant;
@@ -34,9 +35,9 @@ public sealed interface Decision {
     /// @param problem the risk or obstacle
     /// @param remedy the next commands or instructions for the operator, one per line
     /// @param timedOut true if a wait timed out, so that a retry may succeed
-    record Refuse(ErrorCode code, String problem, String remedy, boolean timedOut)
+    record Refuse(ErrorCode code, String problem, Remedy remedy, boolean timedOut)
             implements Decision {
-        public Refuse(ErrorCode code, String problem, String remedy) {
+        public Refuse(ErrorCode code, String problem, Remedy remedy) {
             this(code, problem, remedy, false);
         }
 

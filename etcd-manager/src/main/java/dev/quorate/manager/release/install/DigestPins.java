@@ -2,6 +2,7 @@ package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.io.FileLock;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.json.RecordFile;
@@ -120,8 +121,9 @@ final class DigestPins {
         return ErrorCode.CHECKSUM_MISMATCH.error(
                 "cannot read the pinned digests in %s: %s".formatted(file, what),
                 "Nothing was started or changed.",
-                "if you trust the installed binaries, delete that file; they are pinned again on"
-                        + " next use",
+                Remedy.check(
+                        "if you trust the installed binaries, delete that file; they are pinned"
+                                + " again on next use"),
                 cause);
     }
 }

@@ -2,6 +2,8 @@ package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
@@ -81,10 +83,9 @@ public final class EtcdReleases {
         return !platform.equals(machine.platform());
     }
 
-    private String installCommand(EtcdVersion version) {
-        return "quorate etcd install "
-                + version
-                + (crossPlatform() ? " --platform " + platform : "");
+    private Remedy installCommand(EtcdVersion version) {
+        Remedy install = Subcommand.ETCD_INSTALL.with(version);
+        return crossPlatform() ? install.with("--platform", platform) : install;
     }
 
     /// Searches this machine only. Binaries outside the cache are pinned when first found.
@@ -315,8 +316,10 @@ public final class EtcdReleases {
                     throw ErrorCode.UNSUPPORTED_VERSION.error(
                             "cannot install etcd %s: %s".formatted(version, reason),
                             "Nothing was installed or changed.",
-                            "quorate etcd install %s  # or another newer version"
-                                    .formatted(version.newestKnownPatch()));
+                            Subcommand.ETCD_INSTALL
+                                    .with(version.newestKnownPatch())
+                                    .comment("another newer version")
+                                    .asAlternative());
                 });
     }
 
@@ -326,14 +329,15 @@ public final class EtcdReleases {
                 "cannot find or install etcd %s for %s:%n  %s"
                         .formatted(version, platform, String.join("%n  ".formatted(), reasons)),
                 "Nothing was installed or changed.",
-                "download %s on another machine and copy it here\n%s --from FILE%s"
-                        .formatted(
-                                OfficialArchive.archiveName(version, platform),
-                                installCommand(version),
-                                machine.container()
-                                        ? "\nto keep it after a restart, build the image with -Dimage.etcd=%s, or mount the binaries and set QUORATE_ETCD_BIN"
-                                                .formatted(version)
-                                        : ""));
+                Remedy.check(
+                                "download %s on another machine and copy it here"
+                                        .formatted(OfficialArchive.archiveName(version, platform)))
+                        .then(installCommand(version).with("--from", "FILE"))
+                        .then(
+                                Remedy.NONE.inContainer(
+                                        Remedy.check(
+                                                "to keep it after a restart, build the image with -Dimage.etcd=%s, or mount the binaries and set QUORATE_ETCD_BIN"
+                                                        .formatted(version)))));
     }
 
     private OperatorException invalidImport(EtcdVersion version, Path from, List<String> reasons) {
@@ -341,14 +345,15 @@ public final class EtcdReleases {
                 "cannot import %s as etcd %s for %s: %s"
                         .formatted(from, version, platform, String.join("; ", reasons)),
                 "Nothing was installed or changed.",
-                "%2$s --from PATH  # the release archive of that version, or a directory with %1$s"
-                        .formatted(
-                                String.join(
-                                        ", ",
-                                        EtcdBinary.of(version).stream()
-                                                .map(EtcdBinary::fileName)
-                                                .toList()),
-                                installCommand(version)));
+                installCommand(version)
+                        .with("--from", "PATH")
+                        .comment(
+                                "the release archive of that version, or a directory with "
+                                        + String.join(
+                                                ", ",
+                                                EtcdBinary.of(version).stream()
+                                                        .map(EtcdBinary::fileName)
+                                                        .toList())));
     }
 
     private static @Nullable Sha256 digest(@Nullable String text) {
@@ -358,7 +363,7 @@ public final class EtcdReleases {
             throw ErrorCode.USAGE.error(
                     "--sha256: " + e.getMessage(),
                     "Nothing was installed or changed.",
-                    "copy the digest from the release's SHA256SUMS file",
+                    Remedy.check("copy the digest from the release's SHA256SUMS file"),
                     e);
         }
     }

@@ -1,6 +1,7 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinary;
@@ -48,8 +49,9 @@ final class ImportedRelease implements BinarySource {
             throw ErrorCode.FILE_NOT_FOUND.error(
                     "%s is not a file or directory".formatted(from),
                     "Nothing was installed or changed.",
-                    "set --from to the release archive (.tar.gz) or to the directory that contains"
-                            + " etcd");
+                    Remedy.check(
+                            "set --from to the release archive (.tar.gz) or to the directory that"
+                                    + " contains etcd"));
         }
         // Copy first, so that the file cannot change between the check and unpacking.
         progress.phase("Reading " + from);
@@ -93,7 +95,7 @@ final class ImportedRelease implements BinarySource {
                     "checksum mismatch: %s has SHA-256 %s, but --sha256 is %s"
                             .formatted(original, found, expected),
                     "The file was not unpacked or run. Nothing was installed or changed.",
-                    "download the file again, or correct --sha256");
+                    Remedy.check("download the file again, or correct --sha256"));
         }
         return found;
     }

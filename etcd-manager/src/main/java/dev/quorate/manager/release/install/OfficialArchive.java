@@ -4,6 +4,8 @@ import com.google.common.io.Resources;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
@@ -74,8 +76,12 @@ final class OfficialArchive implements BinarySource {
                     "checksum mismatch: %s has SHA-256 %s, but %s lists %s"
                             .formatted(address, found, sums, expected),
                     "The archive was not unpacked. Nothing was installed or changed.",
-                    "run the command again\nif it fails again, do not trust %s: set %s to another URL, or import the release:\nquorate etcd install %s --from FILE"
-                            .formatted(base(), MIRROR, version));
+                    Remedy.check("run the command again")
+                            .then(
+                                    Remedy.check(
+                                            "if it fails again, do not trust %s: set %s to another URL, or import the release:"
+                                                    .formatted(base(), MIRROR)))
+                            .then(Subcommand.ETCD_INSTALL.with(version, "--from", "FILE")));
         }
         progress.phase("Unpacking " + name);
         ArchiveUnpacker.unpack(archive, workspace.release());
@@ -141,8 +147,9 @@ final class OfficialArchive implements BinarySource {
         return ErrorCode.CONFIG_INVALID.error(
                 "%s is '%s', which is not an https, http or file URL".formatted(MIRROR, text),
                 "Nothing was installed or changed.",
-                "set it to the directory that contains the release directories (v3.6.16/), such as %s or file:///srv/etcd"
-                        .formatted(OFFICIAL),
+                Remedy.check(
+                        "set it to the directory that contains the release directories (v3.6.16/), such as %s or file:///srv/etcd"
+                                .formatted(OFFICIAL)),
                 cause);
     }
 }

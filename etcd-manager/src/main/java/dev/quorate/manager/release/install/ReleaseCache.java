@@ -2,6 +2,7 @@ package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
@@ -61,7 +62,8 @@ final class ReleaseCache {
                         "QUORATE_CACHE is '%s', which is not a single absolute path"
                                 .formatted(machine.variable("QUORATE_CACHE").orElseThrow()),
                         "Nothing was installed or changed.",
-                        "set QUORATE_CACHE to a directory such as /var/cache/quorate");
+                        Remedy.check(
+                                "set QUORATE_CACHE to a directory such as /var/cache/quorate"));
             }
             return chosen.getFirst();
         }
@@ -75,7 +77,7 @@ final class ReleaseCache {
                                 "cannot determine the cache directory for etcd binaries: HOME is"
                                         + " not set",
                                 "Nothing was installed or changed.",
-                                "set QUORATE_CACHE to a writable directory"));
+                                Remedy.check("set QUORATE_CACHE to a writable directory")));
     }
 
     Path root() {
@@ -165,7 +167,7 @@ final class ReleaseCache {
                             .formatted(
                                     directory, cause == null ? "" : ": " + IoErrorText.of(cause)),
                     "Nothing was installed or changed.",
-                    "set QUORATE_CACHE to a writable directory",
+                    Remedy.check("set QUORATE_CACHE to a writable directory"),
                     cause);
         }
         return directory;

@@ -2,6 +2,7 @@ package dev.quorate.manager.spec.codec;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.yaml.SpecProblem;
 
@@ -28,7 +29,7 @@ public sealed interface SpecResult {
             return ErrorCode.SPEC_INVALID
                     .error(
                             lines.collect(Collectors.joining("\n")) + rest,
-                            "fix %s and run the command again".formatted(file))
+                            Remedy.check("fix %s and run the command again".formatted(file)))
                     .with("problems", problems);
         }
     }

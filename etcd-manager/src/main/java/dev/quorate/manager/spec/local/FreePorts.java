@@ -1,6 +1,8 @@
 package dev.quorate.manager.spec.local;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 
 import java.io.IOException;
@@ -85,7 +87,9 @@ public final class FreePorts implements PortChooser {
         throw ErrorCode.CONFIG_INVALID.error(
                 "QUORATE_FIRST_PORT is '%s', but must be a port from %d to %d"
                         .formatted(first, UNPRIVILEGED_FIRST, last - 1),
-                "export QUORATE_FIRST_PORT=24000  # or unset it");
+                Remedy.shell("export QUORATE_FIRST_PORT=24000")
+                        .comment("unset it")
+                        .asAlternative());
     }
 
     private record Range(int first, int last) {}
@@ -111,8 +115,11 @@ public final class FreePorts implements PortChooser {
         throw ErrorCode.FAILED.error(
                 "not enough free ports on 127.0.0.1: need %s, found %d"
                         .formatted(Text.count(pairs, "pair"), chosen.size()),
-                "quorate cluster list  # destroy an unused local cluster, or stop other programs"
-                        + " that use ports");
+                Subcommand.CLUSTER_LIST
+                        .run()
+                        .comment(
+                                "destroy an unused local cluster, or stop other programs that use"
+                                        + " ports"));
     }
 
     private boolean usable(int port, Set<Integer> claimed) {

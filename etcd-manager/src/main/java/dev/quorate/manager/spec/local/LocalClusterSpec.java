@@ -2,6 +2,7 @@ package dev.quorate.manager.spec.local;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -67,7 +68,7 @@ public final class LocalClusterSpec {
         if (!MEMBERS.contains(members)) {
             throw ErrorCode.USAGE.error(
                     "cannot create a cluster with %d members".formatted(members),
-                    "use --local 1, 3, 5 or 7");
+                    Remedy.check("use --local 1, 3, 5 or 7"));
         }
         var defaults = SpecReader.defaults().withFlags(COMPACTION);
         return new ManagedSpec(
@@ -135,7 +136,8 @@ public final class LocalClusterSpec {
         try {
             DnsLabel.parse(name);
         } catch (IllegalArgumentException e) {
-            throw ErrorCode.USAGE.error("invalid cluster name: " + e.getMessage(), DnsLabel.REMEDY);
+            throw ErrorCode.USAGE.error(
+                    "invalid cluster name: " + e.getMessage(), Remedy.check(DnsLabel.REMEDY));
         }
     }
 
@@ -145,8 +147,9 @@ public final class LocalClusterSpec {
         } catch (IllegalArgumentException e) {
             throw ErrorCode.USAGE.error(
                     "invalid data directory: " + e.getMessage(),
-                    "set QUORATE_HOME to an absolute path without spaces or special characters,"
-                            + " outside system directories");
+                    Remedy.check(
+                            "set QUORATE_HOME to an absolute path without spaces or special"
+                                    + " characters, outside system directories"));
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.quorate.manager.spec.value;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 
 import java.net.URI;
 import java.nio.file.Path;
@@ -53,7 +54,7 @@ public sealed interface StoreAddress {
             throw ErrorCode.USAGE.error(
                     "cannot read %s as of an earlier time: a directory has no versions"
                             .formatted(this),
-                    "run the command without --store-time");
+                    Remedy.check("run the command without --store-time"));
         }
         return this;
     }
@@ -62,7 +63,7 @@ public sealed interface StoreAddress {
     default OperatorException readOnly() {
         return ErrorCode.USAGE.error(
                 "--store-time is read-only, but this command writes to %s".formatted(this),
-                "run the command without --store-time");
+                Remedy.check("run the command without --store-time"));
     }
 
     /// A directory on this machine.

@@ -2,6 +2,7 @@ package dev.quorate.manager.spec.value;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.spec.value.StoreAddress.Directory;
 import dev.quorate.manager.spec.value.StoreAddress.Options;
@@ -260,6 +261,6 @@ public final class StoreAddressParser {
     }
 
     private static OperatorException invalid(String problem, String remedy) {
-        return ErrorCode.USAGE.error(problem, remedy);
+        return ErrorCode.USAGE.error(problem, Remedy.check(remedy));
     }
 }

@@ -136,7 +136,7 @@ public final class Field {
         } catch (InvalidValueException e) {
             return refused(String.valueOf(e.getMessage()), e.remedy());
         } catch (OperatorException e) {
-            return refused(e.problem(), e.remedy());
+            return refused(e.problem(), e.remedy().text());
         } catch (IllegalArgumentException e) {
             return refused(String.valueOf(e.getMessage()), remedy);
         }

@@ -3,6 +3,8 @@ package dev.quorate.manager.state.directory;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -34,15 +36,18 @@ public record SharedStateCheck(Path root, StateStore store) {
                         spec,
                         "host %s serves that state, so the cluster could not be repaired when it is down"
                                 .formatted(host.name()),
-                        "manage this cluster from its own QUORATE_HOME, without QUORATE_STATE");
+                        Remedy.check(
+                                "manage this cluster from its own QUORATE_HOME, without"
+                                        + " QUORATE_STATE"));
             }
             if (host.local()) {
                 throw unsafe(
                         spec,
                         "host %s is local, and managers on other machines cannot reach it"
                                 .formatted(host.name()),
-                        "use hosts that every manager reaches over SSH, or manage this cluster from"
-                                + " its own QUORATE_HOME, without QUORATE_STATE");
+                        Remedy.check(
+                                "use hosts that every manager reaches over SSH, or manage this"
+                                    + " cluster from its own QUORATE_HOME, without QUORATE_STATE"));
             }
         }
         if (spec.backup().store().isEmpty()
@@ -51,8 +56,9 @@ public record SharedStateCheck(Path root, StateStore store) {
                     spec,
                     "its backup store is inside the state directory %s, which managers on other machines cannot read"
                             .formatted(root),
-                    "choose a store that every manager can reach, such as s3://BUCKET/PREFIX, with"
-                            + " --store or backup.store");
+                    Remedy.check(
+                            "choose a store that every manager can reach, such as"
+                                    + " s3://BUCKET/PREFIX, with --store or backup.store"));
         }
     }
 
@@ -67,8 +73,17 @@ public record SharedStateCheck(Path root, StateStore store) {
             throw ErrorCode.UNSAFE.error(
                     "cannot stop cluster \"%s\": it serves the state at %s"
                             .formatted(spec.name(), store.location("")),
-                    "quorate state migrate --to file://%s  # after stopping every daemon\nquorate restore run -c %s --latest --to-file %s.db  # or restore it by hand"
-                            .formatted(root, spec.name(), spec.name()));
+                    Subcommand.STATE_MIGRATE
+                            .with("--to", "file://" + root)
+                            .comment("after stopping every daemon")
+                            .or(
+                                    Subcommand.RESTORE_RUN
+                                            .on(spec.name())
+                                            .with(
+                                                    "--latest",
+                                                    "--to-file",
+                                                    "%s.db".formatted(spec.name()))
+                                            .comment("restore it by hand")));
         }
     }
 
@@ -105,7 +120,7 @@ public record SharedStateCheck(Path root, StateStore store) {
         }
     }
 
-    private OperatorException unsafe(ClusterSpec spec, String reason, String remedy) {
+    private OperatorException unsafe(ClusterSpec spec, String reason, Remedy remedy) {
         return ErrorCode.UNSAFE.error(
                 "cannot store cluster \"%s\" in the shared state at %s: %s"
                         .formatted(spec.name(), store.location(""), reason),

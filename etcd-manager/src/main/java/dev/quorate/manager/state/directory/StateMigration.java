@@ -1,6 +1,7 @@
 package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager;
@@ -44,7 +45,7 @@ public record StateMigration(ManagerState source, String from, ManagerState targ
         if (identity.isEmpty()) {
             throw ErrorCode.NO_CLUSTER.error(
                     "there is no state in " + from,
-                    ManagerIdentity.select(to) + "  # to start with an empty state there");
+                    ManagerIdentity.select(to).comment("to start with an empty state there"));
         }
         var present = identity(target).readEssential();
         var same = present.filter(other -> other.managerUid().equals(identity.get().managerUid()));
@@ -56,13 +57,14 @@ public record StateMigration(ManagerState source, String from, ManagerState targ
         if (same.isPresent() ? same.get().current() : !clusters(target).isEmpty()) {
             throw ErrorCode.ALREADY_EXISTS.error(
                     "cannot move the state to %s: it already has other state".formatted(to),
-                    "choose another prefix or an empty directory");
+                    Remedy.check("choose another prefix or an empty directory"));
         }
         for (var state : List.of(source, target)) {
             if (state.stateStore().exists(ManagerIdentity.KEY) && !state.daemons().isEmpty()) {
                 var daemon = state.daemons().getFirst();
                 throw LockManager.busy(daemon)
-                        .withRemedy("stop every daemon, then run the same command again");
+                        .withRemedy(
+                                Remedy.check("stop every daemon, then run the same command again"));
             }
         }
         var check = new SharedStateCheck(source.root(), target.stateStore());
@@ -153,7 +155,7 @@ public record StateMigration(ManagerState source, String from, ManagerState targ
                         "the copy in %s differs from the state in %s; another command may have changed the state"
                                 .formatted(to, from),
                         "The state was not moved, and commands continue to use it.",
-                        "run the same command again");
+                        Remedy.check("run the same command again"));
             }
         }
     }

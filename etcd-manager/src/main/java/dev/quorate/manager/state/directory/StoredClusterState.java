@@ -2,6 +2,7 @@ package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.observe.KnownMembers;
@@ -357,8 +358,12 @@ public final class StoredClusterState implements ClusterState {
     private static OperatorException indexesDamaged(String file, RuntimeException cause) {
         return ErrorCode.RECORD_DAMAGED.error(
                 "cannot check for rolled-back member data: %s is corrupt".formatted(file),
-                "restore the file from a copy\nrm %s  # only if no member's data was rolled back, for example to a disk snapshot"
-                        .formatted(file),
+                Remedy.check("restore the file from a copy")
+                        .then(
+                                Remedy.shell("rm " + file)
+                                        .comment(
+                                                "only if no member's data was rolled back, for"
+                                                        + " example to a disk snapshot")),
                 cause);
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.manager.state.directory;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
@@ -149,8 +150,9 @@ final class StoredJournal implements Journal.JournalStorage {
                         "cannot parse %s, line %d: %s"
                                 .formatted(
                                         store.location(file), i + 1, damaged.getOriginalMessage()),
-                        "inspect the file, then move it out of the journal directory; Quorate"
-                                + " observes the cluster's current state",
+                        Remedy.check(
+                                "inspect the file, then move it out of the journal directory;"
+                                        + " Quorate observes the cluster's current state"),
                         damaged);
             }
         }

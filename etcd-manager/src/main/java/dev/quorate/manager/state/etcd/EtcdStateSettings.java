@@ -2,6 +2,7 @@ package dev.quorate.manager.state.etcd;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
@@ -66,7 +67,7 @@ public record EtcdStateSettings(
         if (certificate.isPresent() != key.isPresent()) {
             throw invalid(
                     "%s and %s must be set together".formatted(CERT, KEY),
-                    "set both variables, or neither");
+                    Remedy.check("set both variables, or neither"));
         }
         return new ClientCredentials(
                 true,
@@ -87,7 +88,7 @@ public record EtcdStateSettings(
                 && !(Files.isRegularFile(file.get()) && Files.isReadable(file.get()))) {
             throw invalid(
                     "%s: %s is not a readable file".formatted(variable, file.get()),
-                    "correct " + variable);
+                    Remedy.check("correct " + variable));
         }
         return file;
     }
@@ -96,11 +97,12 @@ public record EtcdStateSettings(
         return invalid(
                 "%s: '%s' is not a valid state URL"
                         .formatted(URL, url.replaceFirst("//.*@", "//***@")),
-                "use etcd://HOST:PORT[,HOST:PORT...]/PREFIX, or etcd+http:// without TLS");
+                Remedy.check(
+                        "use etcd://HOST:PORT[,HOST:PORT...]/PREFIX, or etcd+http:// without TLS"));
     }
 
     /// Returns the error for a wrong setting.
-    public static OperatorException invalid(String problem, String remedy) {
+    public static OperatorException invalid(String problem, Remedy remedy) {
         return ErrorCode.CONFIG_INVALID.error(problem, remedy);
     }
 
@@ -114,8 +116,9 @@ public record EtcdStateSettings(
                         || cause.kind() == EtcdException.Kind.DENIED)) {
             return invalid(
                     problem,
-                    "check %s, %s and %s, and that the URL begins with etcd+http:// if etcd has no TLS"
-                            .formatted(CACERT, CERT, KEY));
+                    Remedy.check(
+                            "check %s, %s and %s, and that the URL begins with etcd+http:// if etcd has no TLS"
+                                    .formatted(CACERT, CERT, KEY)));
         }
         // With TLS 1.3, a client may see only that etcd has closed the connection.
         if (!opened && problem.matches("(?s).*(Network closed|ClosedChannel|Connection reset).*")) {
@@ -128,8 +131,9 @@ public record EtcdStateSettings(
                 opened
                         ? "Completed steps are kept. The remaining steps were not started."
                         : "Nothing was changed.",
-                "check %s, its credentials and the health of that etcd cluster, then run the same command again"
-                        .formatted(URL),
+                Remedy.check(
+                        "check %s, its credentials and the health of that etcd cluster, then run the same command again"
+                                .formatted(URL)),
                 cause);
     }
 }

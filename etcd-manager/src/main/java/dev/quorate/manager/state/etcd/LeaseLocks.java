@@ -3,6 +3,7 @@ package dev.quorate.manager.state.etcd;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
@@ -166,7 +167,7 @@ final class LeaseLocks {
                                             .map(Holder::process)
                                             .orElse("another process"),
                                     Text.duration(MUTEX_TIMEOUT)),
-                    "run the same command again");
+                    Remedy.check("run the same command again"));
         }
         held.addAll(taken);
         return taken.getFirst()::close;

@@ -3,6 +3,7 @@ package dev.quorate.manager.state.etcd;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
@@ -260,7 +261,7 @@ final class StateSession implements AutoCloseable {
         return ErrorCode.INTERRUPTED.error(
                 "interrupted while waiting for the state cluster",
                 "Completed steps are kept.",
-                "run the same command to resume",
+                Remedy.check("run the same command to resume"),
                 cause);
     }
 

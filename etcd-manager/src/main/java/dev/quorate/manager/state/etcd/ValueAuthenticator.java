@@ -2,6 +2,7 @@ package dev.quorate.manager.state.etcd;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
 
@@ -71,7 +72,8 @@ record ValueAuthenticator(
                 "cannot authenticate %s in the state cluster: %s"
                         .formatted(Text.printable(name), cause),
                 "The value was not used.",
-                "revoke the writer's access to the state cluster, then see \"A value is not"
-                        + " authentic\" in the high availability guide");
+                Remedy.check(
+                        "revoke the writer's access to the state cluster, then see \"A value is not"
+                                + " authentic\" in the high availability guide"));
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.manager.state.file;
 
 import dev.quorate.Deadline;
+import dev.quorate.Remedy;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.local.ProcessStart;
 import dev.quorate.manager.json.RecordFile;
@@ -218,7 +219,10 @@ public record FileLockManager(Path directory, EpochSource past) implements Claim
 
     private static Optional<Holder> read(Path file) throws IOException {
         return new RecordFile<>(file, Holder.class)
-                .read("restore the file from a copy; the clusters keep running without it");
+                .read(
+                        Remedy.check(
+                                "restore the file from a copy; the clusters keep running without"
+                                        + " it"));
     }
 
     private final class HeldFileLock implements HeldLock {

@@ -2,6 +2,7 @@ package dev.quorate.manager.state.file;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.FileLock;
 import dev.quorate.manager.state.LockManager;
@@ -170,7 +171,8 @@ public record FileStateStore(Path root) implements StateStore {
         return ErrorCode.IO_ERROR.error(
                 "cannot %s state directory %s as %s: it belongs to %s"
                         .formatted(verb, root, System.getProperty("user.name"), owner.getName()),
-                "sudo -u %s QUORATE_HOME=%s quorate ...".formatted(owner.getName(), root),
+                Remedy.shell(
+                        "sudo -u %s QUORATE_HOME=%s quorate ...".formatted(owner.getName(), root)),
                 cause);
     }
 

@@ -177,7 +177,7 @@ class QuarantineTest {
         assertThat(refusal.code()).isEqualTo(ErrorCode.HOST_NOT_WRITABLE);
         assertThat(refusal.problem())
                 .contains("cannot quarantine the data in ", "is not a readable directory");
-        assertThat(refusal.remedy())
+        assertThat(refusal.remedy().text())
                 .contains("mv '%1$s' '%1$s.lost'".formatted(record), "unmount it");
         assertThat(record).exists();
     }
@@ -368,7 +368,7 @@ class QuarantineTest {
         var refusal = catchThrowableOfType(OperatorException.class, call);
         assertThat(refusal).isNotNull();
         assertThat(refusal.code()).isEqualTo(ErrorCode.DATA_IN_USE);
-        return refusal.remedy();
+        return refusal.remedy().text();
     }
 
     private static final class Interrupted extends RuntimeException {}

@@ -79,7 +79,7 @@ class StartGuardTest {
 
         assertThat(refused.failure()).isEqualTo(Failure.REFUSED);
         assertThat(refused.getMessage()).contains("prod-h1", member.paths.dataDir().toString());
-        assertThat(refused.remedy()).contains("quorate member replace prod-h1 -c prod");
+        assertThat(refused.remedy().text()).contains("quorate member replace prod-h1 -c prod");
         assertThat(member.paths.member()).doesNotExist();
     }
 

@@ -144,7 +144,7 @@ class BootstrapInvariantsTest {
                 }
                 case Refuse refuse -> {
                     assertThat(hopeless).as(what).isTrue();
-                    assertThat(refuse.remedy()).as(what).isNotBlank();
+                    assertThat(refuse.remedy().text()).as(what).isNotBlank();
                     return steps;
                 }
             }

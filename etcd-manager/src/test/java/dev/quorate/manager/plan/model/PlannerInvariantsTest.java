@@ -368,7 +368,7 @@ class PlannerInvariantsTest {
     private static void checkRefusal(Shape shape, Intent intent, ClusterView view, Refuse refuse) {
         Supplier<String> what = () -> "%s, %s: %s".formatted(shape, intent, refuse);
         assertThat(refuse.problem()).as(what).isNotBlank();
-        assertThat(refuse.remedy()).as(what).contains("quorate ");
+        assertThat(refuse.remedy().text()).as(what).contains("quorate ");
         if (intent instanceof Intent.Reconcile || intent instanceof Intent.Repair) {
             assertThat(view.members().stream().filter(seen -> seen.state() == State.CRASHED))
                     .as(what)

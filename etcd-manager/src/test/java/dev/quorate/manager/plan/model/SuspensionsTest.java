@@ -106,7 +106,7 @@ class SuspensionsTest {
             var refusal = WatchedCluster.of(HEALTHY, condition, HEALTHY).stopped("c-2").refusal();
 
             assertThat(refusal.code()).isEqualTo(ErrorCode.STOPPED);
-            assertThat(refusal.remedy()).contains("quorate member replace c-2 -c ");
+            assertThat(refusal.remedy().text()).contains("quorate member replace c-2 -c ");
         }
     }
 
@@ -115,6 +115,6 @@ class SuspensionsTest {
         var refusal = WatchedCluster.of(HEALTHY, DEAD, WIPED).stopped("c-2").refusal();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.STOPPED);
-        assertThat(refusal.remedy()).startsWith("quorate member start c-2 -c ");
+        assertThat(refusal.remedy().text()).startsWith("quorate member start c-2 -c ");
     }
 }

@@ -362,7 +362,7 @@ public record WatchedCluster(
     public Refuse refusal() {
         var decision = repair();
         assertThat(decision).isInstanceOf(Refuse.class);
-        assertThat(((Refuse) decision).remedy()).contains("quorate ");
+        assertThat(((Refuse) decision).remedy().text()).contains("quorate ");
         return (Refuse) decision;
     }
 

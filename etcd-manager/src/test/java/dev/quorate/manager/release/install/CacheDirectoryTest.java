@@ -45,7 +45,7 @@ class CacheDirectoryTest {
         var refusal = catchThrowableOfType(OperatorException.class, this::root);
 
         assertThat(refusal.failure()).isEqualTo(Failure.BAD_INPUT);
-        assertThat(refusal.remedy()).contains("QUORATE_CACHE");
+        assertThat(refusal.remedy().text()).contains("QUORATE_CACHE");
     }
 
     @Test

@@ -348,7 +348,7 @@ class SpecReaderTest {
                             .hasSize(6)
                             .allMatch(line -> line.startsWith("spec.yaml:"));
                     assertThat(refused.unchanged()).isEqualTo("Nothing was changed.");
-                    assertThat(refused.remedy()).startsWith("fix spec.yaml");
+                    assertThat(refused.remedy().text()).startsWith("fix spec.yaml");
                 });
     }
 

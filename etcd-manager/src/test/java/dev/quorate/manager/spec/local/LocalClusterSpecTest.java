@@ -125,7 +125,7 @@ class LocalClusterSpecTest {
                 .isThrownBy(() ->
                         local().create("dev", 1, EtcdVersion.DEFAULT, Path.of("/etc/quorate")))
                 .withMessageContaining("'/etc/quorate/local-1' is reserved for the system")
-                .satisfies(refused -> assertThat(refused.remedy()).contains("QUORATE_HOME"));
+                .satisfies(refused -> assertThat(refused.remedy().text()).contains("QUORATE_HOME"));
     }
 
     private static LocalClusterSpec local() {

@@ -107,7 +107,7 @@ class StoreAddressTest {
                         refusal -> {
                             assertThat(refusal.failure()).isEqualTo(Failure.BAD_INPUT);
                             assertThat(refusal.problem()).contains(why);
-                            assertThat(refusal.remedy()).isNotEmpty();
+                            assertThat(refusal.remedy().text()).isNotEmpty();
                         });
     }
 

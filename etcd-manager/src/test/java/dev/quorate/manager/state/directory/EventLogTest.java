@@ -2,6 +2,7 @@ package dev.quorate.manager.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.RecordLog;
 import dev.quorate.manager.state.file.FileStateStore;
@@ -28,7 +29,8 @@ class EventLogTest {
 
     @Test
     void mergesEventWithItsEnd() throws IOException {
-        var refused = ClusterEvent.refusal(AT, "PAUSED", "paused", "quorate x", "daemon");
+        var refused =
+                ClusterEvent.refusal(AT, "PAUSED", "paused", Remedy.check("quorate x"), "daemon");
         eventLog().append(refused);
         eventLog().append(ClusterEvent.of(AT.plusSeconds(1), "resume", "resume", "ann"));
         eventLog().append(refused.ended(AT.plusSeconds(2)));
@@ -41,8 +43,12 @@ class EventLogTest {
 
     @Test
     void endsOnlyMatchingEventAmongSimultaneousOnes() throws IOException {
-        var one = ClusterEvent.refusal(AT, "DRIFT", "c-1 drifts", "quorate x", "daemon");
-        var other = ClusterEvent.refusal(AT, "DRIFT", "c-2 drifts", "quorate x", "daemon");
+        var one =
+                ClusterEvent.refusal(
+                        AT, "DRIFT", "c-1 drifts", Remedy.check("quorate x"), "daemon");
+        var other =
+                ClusterEvent.refusal(
+                        AT, "DRIFT", "c-2 drifts", Remedy.check("quorate x"), "daemon");
         eventLog().append(one);
         eventLog().append(other);
         eventLog().append(one.ended(AT.plusSeconds(2)));

@@ -149,7 +149,7 @@ class ManagerStateTest {
                     .isThrownBy(write)
                     .withMessageContaining("as root: it belongs to")
                     .satisfies(refused ->
-                            assertThat(refused.remedy())
+                            assertThat(refused.remedy().text())
                                     .startsWith("sudo -u ")
                                     .contains("QUORATE_HOME=" + stateDirectory.root()));
         }

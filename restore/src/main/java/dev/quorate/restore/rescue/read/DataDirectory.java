@@ -3,6 +3,7 @@ package dev.quorate.restore.rescue.read;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
@@ -37,8 +38,9 @@ public final class DataDirectory implements Closeable {
     /// Matches a cluster version in a record, a request or the JSON of a `.snap` file.
     private static final Pattern VERSION = Pattern.compile("(?<![0-9.])(3\\.[4-7])\\.0(?![0-9.])");
 
-    private static final String STOP =
-            "systemctl stop etcd  # with kubeadm: systemctl stop kubelet; pkill -x etcd";
+    private static final Remedy STOP =
+            Remedy.shell("systemctl stop etcd")
+                    .comment("with kubeadm: systemctl stop kubelet; pkill -x etcd");
 
     private final Path path;
     private final Arena arena = Arena.ofConfined();
@@ -131,7 +133,9 @@ public final class DataDirectory implements Closeable {
                                     Files.exists(path)
                                             ? "it has neither member/snap/db nor member/wal/*.wal"
                                             : "it does not exist"),
-                    "pass the directory that etcd's --data-dir names, such as /var/lib/etcd");
+                    Remedy.check(
+                            "pass the directory that etcd's --data-dir names, such as"
+                                    + " /var/lib/etcd"));
         }
         readLog(logs(path));
         var snapshots = list(snap, ".*\\.snap", OTHER_FILES_MAX);

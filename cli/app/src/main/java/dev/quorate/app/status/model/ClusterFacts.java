@@ -1,5 +1,6 @@
 package dev.quorate.app.status.model;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryFindings.BranchSummary;
 import dev.quorate.backup.status.ArchiveWatermark;
@@ -39,7 +40,7 @@ public record ClusterFacts(
     /// @param outdatedStateCommand moves the state out of the way; present if an escrow could
     ///   replace it
     public record CertificateFacts(
-            List<Usable> all, Phase rotation, Optional<String> outdatedStateCommand) {
+            List<Usable> all, Phase rotation, Optional<Remedy> outdatedStateCommand) {
         public CertificateFacts {
             all = List.copyOf(all);
         }
@@ -94,7 +95,7 @@ public record ClusterFacts(
     public record ManagerFacts(
             DaemonState daemonState,
             Optional<DaemonProcess> daemon,
-            String startCommand,
+            Remedy startCommand,
             Optional<ReconcileStatus> decision,
             Optional<Holder> operation,
             Suspensions suspensions,
@@ -118,7 +119,7 @@ public record ClusterFacts(
     /// @param rolloutOpen whether an upgrade or a downgrade is unfinished
     public record Diagnosis(
             Set<String> stopped,
-            Optional<String> remedy,
+            Optional<Remedy> remedy,
             Optional<Long> clusterId,
             boolean rolloutOpen) {
         public Diagnosis {

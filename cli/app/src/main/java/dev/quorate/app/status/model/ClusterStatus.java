@@ -1,5 +1,6 @@
 package dev.quorate.app.status.model;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -39,7 +40,7 @@ public record ClusterStatus(
         Certificates certs,
         Optional<RunningOperation> operation,
         RemediationStatus automation,
-        Optional<String> next) {
+        Optional<Remedy> next) {
     /// The quorum arithmetic. `failureTolerance` is negative if quorum is lost. With a
     /// `MemberUnreachable` condition, it and `healthy` are lower bounds.
     public record QuorumStatus(int voters, int healthy, int required, int failureTolerance) {}
@@ -86,13 +87,10 @@ public record ClusterStatus(
     }
 
     /// Returns the commands that no incident lists, one per line.
-    public String unlisted(String commands) {
-        var listed =
-                incidents.stream()
-                        .flatMap(each -> each.next().stream())
-                        .flatMap(String::lines)
-                        .toList();
-        return String.join("\n", commands.lines().filter(line -> !listed.contains(line)).toList());
+    public Remedy unlisted(Remedy remedy) {
+        Remedy listed =
+                incidents.stream().flatMap(each -> each.next().stream()).collect(Remedy.inOrder());
+        return remedy.without(listed.steps()::contains);
     }
 
     public boolean has(Condition.Reason type) {

@@ -2,6 +2,7 @@ package dev.quorate.app.status.model;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.JobType;
 
 import java.time.Instant;
@@ -14,7 +15,6 @@ import java.util.Optional;
 /// @param subject the member, host, alarm or job, if the reason can apply to several; otherwise
 ///   empty
 /// @param since when the condition began; empty if that was not recorded
-/// @param remedy the commands to run, one per line
 public record Condition(
         Type type,
         Reason reason,
@@ -22,7 +22,7 @@ public record Condition(
         String subject,
         String message,
         Optional<Instant> since,
-        Optional<String> remedy) {
+        Optional<Remedy> remedy) {
     /// The impact of a condition, in ascending order. Only the last two change the verdict.
     public enum Severity {
         INFO,
@@ -166,16 +166,10 @@ public record Condition(
                 reason.type(), reason, severity, subject, message, Optional.of(start), remedy);
     }
 
-    /// Returns a copy with this remedy, or with none if `commands` is empty.
-    public Condition withRemedy(String commands) {
+    /// Returns a copy with this remedy, or with none if it is empty.
+    public Condition withRemedy(Remedy next) {
         return new Condition(
-                reason.type(),
-                reason,
-                severity,
-                subject,
-                message,
-                since,
-                Optional.of(commands).filter(text -> !text.isEmpty()));
+                reason.type(), reason, severity, subject, message, since, next.ifAny());
     }
 
     public Condition withSeverity(Severity other) {

@@ -1,5 +1,6 @@
 package dev.quorate.app.status.model;
 
+import dev.quorate.Remedy;
 import dev.quorate.manager.state.ReconcileStatus;
 
 import java.time.Instant;
@@ -17,7 +18,7 @@ public record DaemonDecision(
         String kind,
         Optional<String> code,
         String reason,
-        Optional<String> remedy,
+        Optional<Remedy> remedy,
         Instant since,
         Optional<Instant> until,
         List<DaemonDecision> others) {

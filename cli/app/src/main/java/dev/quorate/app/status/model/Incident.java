@@ -2,6 +2,7 @@ package dev.quorate.app.status.model;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.manager.observe.ClusterView;
@@ -26,13 +27,13 @@ import java.util.stream.Stream;
 /// @param summary the cause, followed by its consequences
 /// @param impact what still works, if the incident concerns the members
 /// @param coverage what the backups cover, if the incident concerns the members or the backups
-/// @param next the commands to run, one per line
+/// @param next the remedies of the cause
 public record Incident(
         @JsonIgnore List<Condition> conditions,
         String summary,
         Optional<String> impact,
         Optional<String> coverage,
-        Optional<String> next) {
+        Optional<Remedy> next) {
     /// Quorate cannot read the cluster while one of these applies.
     private static final Set<Reason> OUTAGE =
             EnumSet.of(
@@ -164,9 +165,8 @@ public record Incident(
                         // No member starts on a full disk.
                         .sorted(Comparator.comparing(each -> each.reason() != Reason.DISK_FULL))
                         .flatMap(each -> each.remedy().stream())
-                        .flatMap(String::lines)
-                        .distinct()
-                        .reduce((one, other) -> one + "\n" + other);
+                        .collect(Remedy.inOrder())
+                        .ifAny();
         return new Incident(
                 List.copyOf(group),
                 summary,

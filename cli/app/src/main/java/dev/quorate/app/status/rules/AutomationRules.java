@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterFacts.DaemonState;
@@ -36,10 +38,11 @@ public final class AutomationRules {
                                 "Quorate gets too little processor time on this machine to check"
                                         + " the cluster; its probes timed out")
                         .withRemedy(
-                                "top -b -n 1  # shows what uses the processors; also check"
-                                        + " Quorate's CPU limit\n"
-                                        + "quorate cluster status -c "
-                                        + facts.name()));
+                                Remedy.shell("top -b -n 1")
+                                        .comment(
+                                                "shows what uses the processors; also check"
+                                                        + " Quorate's CPU limit")
+                                        .then(Subcommand.CLUSTER_STATUS.on(facts.name()))));
     }
 
     /// Once a daemon has stopped, nothing stores new writes, or notices a rollback or a deleted
@@ -62,8 +65,10 @@ public final class AutomationRules {
                                     "the daemon (pid %d) is not responding: %s"
                                             .formatted(pid, missing))
                             .withRemedy(
-                                    "ps -o stat,pcpu,wchan -p %d  # shows whether it is stopped, blocked or short of processor time"
-                                            .formatted(pid)));
+                                    Remedy.shell("ps -o stat,pcpu,wchan -p " + pid)
+                                            .comment(
+                                                    "shows whether it is stopped, blocked or short"
+                                                            + " of processor time")));
         }
         Reason reason =
                 state == DaemonState.STOPPED && archives
@@ -84,13 +89,13 @@ public final class AutomationRules {
                         Reason.STATE_UNAVAILABLE,
                         "the state is unavailable, so repairs and scheduled jobs are suspended: "
                                 + problem)
-                .withRemedy("quorate daemon status  # checks the state again");
+                .withRemedy(Subcommand.DAEMON_STATUS.run().comment("checks the state again"));
     }
 
     /// Returns the condition of a cluster that the daemon no longer probes.
     public static Condition notMonitored(String cluster, String cause) {
         return Condition.of(Reason.NOT_MONITORED, "the cluster is not monitored: " + cause)
-                .withRemedy("quorate cluster status -c " + cluster);
+                .withRemedy(Subcommand.CLUSTER_STATUS.on(cluster));
     }
 
     static List<Condition> failingJobs(ClusterFacts facts) {
@@ -124,7 +129,7 @@ public final class AutomationRules {
                                                         Text.time(pause.since()),
                                                         pause.reason()))
                                 .withSince(pause.since())
-                                .withRemedy("quorate cluster resume " + facts.name()));
+                                .withRemedy(Subcommand.CLUSTER_RESUME.on(facts.name())));
     }
 
     static List<Condition> maintenance(ClusterFacts facts) {

@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
@@ -55,9 +57,9 @@ final class AvailabilityRules {
     static List<Condition> alarms(ClusterFacts facts) {
         var conditions = new ArrayList<Condition>();
         for (String alarm : facts.view().alarms().keySet()) {
-            String remedy =
+            Remedy remedy =
                     alarm.equals(Alarm.NOSPACE)
-                            ? "quorate cluster defrag -c " + facts.name()
+                            ? Subcommand.CLUSTER_DEFRAG.on(facts.name())
                             : MemberRemedies.repair(facts);
             conditions.add(
                     Condition.of(

@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
@@ -68,8 +70,13 @@ final class CapacityRules {
                                 host.name());
         return Condition.of(reason, member, message)
                 .withRemedy(
-                        "free disk space on host %s, or enlarge the volume\nquorate member quarantine list -c %s  # quarantined data uses space"
-                                .formatted(host.name(), facts.name()));
+                        Remedy.check(
+                                        "free disk space on host %s, or enlarge the volume"
+                                                .formatted(host.name()))
+                                .then(
+                                        Subcommand.MEMBER_QUARANTINE_LIST
+                                                .on(facts.name())
+                                                .comment("quarantined data uses space")));
     }
 
     static Optional<Condition> notCompacted(ClusterFacts facts) {
@@ -102,9 +109,14 @@ final class CapacityRules {
                                                 Text.number(revisions)))
                         .withRemedy(
                                 !facts.can(Capability.PROVISION)
-                                        ? "start etcd with --auto-compaction-retention=12h, unless"
-                                                + " its clients compact"
-                                        : "quorate cluster apply -c %s -f SPEC  # with auto-compaction-retention: 12h in etcd.flags"
-                                                .formatted(facts.name())));
+                                        ? Remedy.check(
+                                                "start etcd with --auto-compaction-retention=12h,"
+                                                        + " unless its clients compact")
+                                        : Subcommand.CLUSTER_APPLY
+                                                .on(facts.name())
+                                                .with("-f", "SPEC")
+                                                .comment(
+                                                        "with auto-compaction-retention: 12h in"
+                                                                + " etcd.flags")));
     }
 }

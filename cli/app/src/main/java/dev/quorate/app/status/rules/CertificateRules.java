@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
@@ -58,8 +60,12 @@ final class CertificateRules {
                                         "TLS connections fail: the members may use other CAs than"
                                                 + " the state has")
                                 .withRemedy(
-                                        "check whether the state is a copy from before a CA rotation; if it is, stop the daemon and run:\n%s\n%s"
-                                                .formatted(move, ClusterRegistry.RECOVER_MANAGER)));
+                                        Remedy.check(
+                                                        "check whether the state is a copy from"
+                                                                + " before a CA rotation; if it is,"
+                                                                + " stop the daemon and run:")
+                                                .then(move)
+                                                .then(ClusterRegistry.RECOVER_MANAGER)));
     }
 
     static Optional<Condition> expiring(ClusterFacts facts) {
@@ -88,7 +94,7 @@ final class CertificateRules {
                         .formatted(expiry.isAfter(now) ? "expires" : "expired", Text.time(expiry));
         return Optional.of(
                 Condition.of(Reason.CERTIFICATE_EXPIRING, message)
-                        .withRemedy("quorate certs status -c " + spec.name()));
+                        .withRemedy(Subcommand.CERTS_STATUS.on(spec.name())));
     }
 
     /// Warns in the last tenth of the lifetime. Owners renew earlier: kubeadm's certificates last a
@@ -119,9 +125,9 @@ final class CertificateRules {
         if (phase == Phase.NONE) {
             return Optional.empty();
         }
-        String when = phase == Phase.STARTED ? "  # once every client trusts the new CA" : "";
+        String when = phase == Phase.STARTED ? "once every client trusts the new CA" : "";
         return Optional.of(
                 Condition.of(Reason.CA_ROTATION_INCOMPLETE, phase.describe())
-                        .withRemedy(phase.nextCommand(facts.name()) + when));
+                        .withRemedy(phase.nextCommand(facts.name()).comment(when)));
     }
 }

@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
@@ -53,13 +55,16 @@ final class IntegrityRules {
                 last.majority()
                         ? "the data of %s differs from the other members (HashKV at revision %d)"
                         : "the data of %s differs, and no majority agrees (HashKV at revision %d)";
-        String remedy;
+        Remedy remedy;
         if (!facts.can(Capability.CHANGE_MEMBERS)) {
-            remedy = "quorate dr runbook -c " + facts.name();
+            remedy = Subcommand.DR_RUNBOOK.on(facts.name());
         } else if (last.majority()) {
-            remedy = "quorate member replace %s -c %s".formatted(members.getFirst(), facts.name());
+            remedy = Subcommand.MEMBER_REPLACE.on(facts.name()).with(members.getFirst());
         } else {
-            remedy = "quorate etcdctl -c %s -- endpoint hashkv --cluster".formatted(facts.name());
+            remedy =
+                    Subcommand.ETCDCTL
+                            .on(facts.name())
+                            .with("--", "endpoint", "hashkv", "--cluster");
         }
         return Optional.of(
                 Condition.of(
@@ -81,12 +86,14 @@ final class IntegrityRules {
                         .map(branch ->
                                 "branch %s has %s".formatted(branch.id(), branch.description()))
                         .collect(Collectors.joining("; "));
-        var window = "quorate backup window -c %s  # lists the branches".formatted(name);
+        var window = Subcommand.BACKUP_WINDOW.on(name).comment("lists the branches");
         var choose =
                 own.map(branch ->
-                                "\nquorate backup choose-branch %s -c %s  # only if the data here is the real cluster's"
-                                        .formatted(branch.id(), name))
-                        .orElse("");
+                                Subcommand.BACKUP_CHOOSE_BRANCH
+                                        .on(name)
+                                        .with(branch.id())
+                                        .comment("only if the data here is the real cluster's"))
+                        .orElse(Remedy.NONE);
         var condition =
                 switch (own.map(BranchSummary::standing).orElse(Branch.Standing.ELIGIBLE)) {
                     case ELIGIBLE ->
@@ -96,14 +103,14 @@ final class IntegrityRules {
                                                 + " different data for this cluster, and pruning is"
                                                 + " suspended: "
                                                     + others)
-                                    .withRemedy(window + choose);
+                                    .withRemedy(window.then(choose));
                     case ABANDONED ->
                             Condition.of(
                                             Reason.HISTORY_FORKED,
                                             "an operator has chosen another branch of the backups,"
                                                 + " so restores do not use the backups from here: "
                                                     + others)
-                                    .withRemedy(window + choose);
+                                    .withRemedy(window.then(choose));
                     case MINORITY ->
                             Condition.of(
                                             Reason.MINORITY_SERVING,
@@ -113,10 +120,12 @@ final class IntegrityRules {
                                                 + " "
                                                     + others)
                                     .withRemedy(
-                                            "stop etcd on the members that status lists, and start"
-                                                    + " the other members\n"
-                                                    + window
-                                                    + choose);
+                                            Remedy.check(
+                                                            "stop etcd on the members that status"
+                                                                    + " lists, and start the other"
+                                                                    + " members")
+                                                    .then(window)
+                                                    .then(choose));
                 };
         return Optional.of(condition);
     }
@@ -130,8 +139,13 @@ final class IntegrityRules {
         var newest =
                 Collections.max(mismatches, Comparator.comparing(HistoryFindings.Mismatch::at));
         var remedy =
-                "quorate backup window -c %1$s  # shows what can still be restored\nquorate backup accept-loss -c %1$s  # after checking the members' disks and memory"
-                        .formatted(name);
+                Subcommand.BACKUP_WINDOW
+                        .on(name)
+                        .comment("shows what can still be restored")
+                        .then(
+                                Subcommand.BACKUP_ACCEPT_LOSS
+                                        .on(name)
+                                        .comment("after checking the members' disks and memory"));
         return Optional.of(
                 Condition.of(Reason.ARCHIVE_MISMATCH, newest.text())
                         .withSince(newest.at())
@@ -148,14 +162,25 @@ final class IntegrityRules {
             return Optional.empty();
         }
         long revision = facts.view().revision();
+        Subcommand keep = Subcommand.BACKUP_NOW;
         boolean recorded = lineage.lost().isPresent();
+        if (recorded) {
+            keep = Subcommand.BACKUP_ACCEPT_LOSS;
+        }
         String message =
                 "the cluster lost its data: it was restored or re-created outside Quorate and is at revision %s, but the backups reach revision %d"
                         .formatted(revision > 0 ? revision : "unknown", lost.get().revision());
-        String remedy =
-                "quorate restore run -c %1$s --to-revision %2$s --to-file %1$s.db  # the data before the loss\nquorate dr runbook -c %1$s  # how to restore it\nquorate backup %3$s -c %1$s  # only to keep the new history"
-                        .formatted(
-                                facts.name(), lost.get().text(), recorded ? "accept-loss" : "now");
+        Remedy remedy =
+                Subcommand.RESTORE_RUN
+                        .on(facts.name())
+                        .with(
+                                "--to-revision",
+                                lost.get().text(),
+                                "--to-file",
+                                "%s.db".formatted(facts.name()))
+                        .comment("the data before the loss")
+                        .then(Subcommand.DR_RUNBOOK.on(facts.name()).comment("how to restore it"))
+                        .then(keep.on(facts.name()).comment("only to keep the new history"));
         Condition condition = Condition.of(Reason.HISTORY_LOST, message).withRemedy(remedy);
         return Optional.of(recorded ? condition.withSince(lineage.since()) : condition);
     }
@@ -205,9 +230,14 @@ final class IntegrityRules {
                 || !facts.now().isBefore(lineage.since().plus(CurrentLineage.REPORTED))) {
             return Optional.empty();
         }
-        String remedy =
-                "quorate backup window -c %1$s  # shows the earlier data\nquorate backup accept-loss -c %1$s  # only to keep the new history"
-                        .formatted(facts.name());
+        Remedy remedy =
+                Subcommand.BACKUP_WINDOW
+                        .on(facts.name())
+                        .comment("shows the earlier data")
+                        .then(
+                                Subcommand.BACKUP_ACCEPT_LOSS
+                                        .on(facts.name())
+                                        .comment("only to keep the new history"));
         return lineage.change()
                 .map(message ->
                         Condition.of(Reason.NEW_LINEAGE, message)
@@ -221,7 +251,7 @@ final class IntegrityRules {
         if (doubt.isEmpty()) {
             return Optional.empty();
         }
-        String window = "quorate backup window -c " + facts.name();
+        Remedy window = Subcommand.BACKUP_WINDOW.on(facts.name());
         Condition found =
                 Condition.of(Reason.CONTINUITY_UNVERIFIED, doubt.get().message())
                         .withSince(doubt.get().at())
@@ -236,7 +266,11 @@ final class IntegrityRules {
         return Optional.of(
                 found.withSeverity(Severity.DEGRADED)
                         .withRemedy(
-                                "%s\nquorate backup accept-loss -c %s  # if the owner has not rolled the data back"
-                                        .formatted(window, facts.name())));
+                                window.then(
+                                        Subcommand.BACKUP_ACCEPT_LOSS
+                                                .on(facts.name())
+                                                .comment(
+                                                        "if the owner has not rolled the data"
+                                                                + " back"))));
     }
 }

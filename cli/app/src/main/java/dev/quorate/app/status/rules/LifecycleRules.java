@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
@@ -30,7 +32,7 @@ public final class LifecycleRules {
 
     static Optional<Condition> unfinished(ClusterFacts facts) {
         return ofRecord(facts.record())
-                .map(found -> found.withRemedy(facts.diagnosis().remedy().orElse("")));
+                .map(found -> found.withRemedy(facts.diagnosis().remedy().orElse(Remedy.NONE)));
     }
 
     /// Returns the condition of a cluster that is half created, restored or destroyed.
@@ -69,15 +71,19 @@ public final class LifecycleRules {
         }
         var remedy =
                 hosts.stream().anyMatch(HostView::reachable)
-                        ? "quorate cluster apply -c %s  # stops them and quarantines their data"
-                        : "quorate host check -c %s  # Quorate needs SSH to stop them";
+                        ? Subcommand.CLUSTER_APPLY
+                                .on(facts.name())
+                                .comment("stops them and quarantines their data")
+                        : Subcommand.HOST_CHECK
+                                .on(facts.name())
+                                .comment("Quorate needs SSH to stop them");
         return Optional.of(
                 Condition.of(
                                 Reason.LIFECYCLE_INCOMPLETE,
                                 "members from before the restore may serve old data on: "
                                         + String.join(
                                                 ", ", hosts.stream().map(HostView::name).toList()))
-                        .withRemedy(remedy.formatted(facts.name())));
+                        .withRemedy(remedy));
     }
 
     /// A recovery would rebuild the cluster with the size in the spec.
@@ -139,8 +145,9 @@ public final class LifecycleRules {
                                 Text.count(drifted, "member runs", "members run")
                                         + " with other flags than the spec")
                         .withRemedy(
-                                "quorate cluster apply -c %s  # add -f FILE to resume an interrupted change"
-                                        .formatted(facts.name())));
+                                Subcommand.CLUSTER_APPLY
+                                        .on(facts.name())
+                                        .comment("add -f FILE to resume an interrupted change")));
     }
 
     private static List<HostView> running(ClusterFacts facts) {
@@ -157,7 +164,8 @@ public final class LifecycleRules {
                         Condition.of(Reason.HOOK_FAILING, failed.message())
                                 .withSince(failed.since())
                                 .withRemedy(
-                                        "quorate cluster apply -c %s  # runs the hook again"
-                                                .formatted(facts.name())));
+                                        Subcommand.CLUSTER_APPLY
+                                                .on(facts.name())
+                                                .comment("runs the hook again")));
     }
 }

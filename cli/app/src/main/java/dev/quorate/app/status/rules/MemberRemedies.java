@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.etcd.AccessDenied;
@@ -24,10 +26,10 @@ final class MemberRemedies {
     /// Whatever refuses access is not lost, so nothing is repaired or recovered before access
     /// works. A member that does not answer in time may be healthy, so it is no reason for a change
     /// either.
-    static String forCluster(ClusterFacts facts) {
+    static Remedy forCluster(ClusterFacts facts) {
         List<MemberStatus> members = facts.members();
         List<MemberStatus> late = members.stream().filter(MemberStatus::late).toList();
-        Optional<String> access =
+        Optional<Remedy> access =
                 late.stream()
                         .flatMap(
                                 member -> accessRemedy(facts.spec(), facts.view(), member).stream())
@@ -52,8 +54,8 @@ final class MemberRemedies {
         return repair(facts);
     }
 
-    static String forMember(ClusterFacts facts, MemberStatus member) {
-        Optional<String> access = accessRemedy(facts.spec(), facts.view(), member);
+    static Remedy forMember(ClusterFacts facts, MemberStatus member) {
+        Optional<Remedy> access = accessRemedy(facts.spec(), facts.view(), member);
         if (access.isPresent()) {
             return access.get();
         }
@@ -61,22 +63,24 @@ final class MemberRemedies {
             return inspectCommand(facts.name(), facts.view(), member);
         }
         if (member.state() == MemberStatus.State.CRASHED && facts.view().quorum().held()) {
-            return "quorate member logs %s -c %s\n%s"
-                    .formatted(member.label(), facts.name(), forCluster(facts));
+            return Subcommand.MEMBER_LOGS
+                    .on(facts.name())
+                    .with(member.label())
+                    .then(forCluster(facts));
         }
         return forCluster(facts);
     }
 
-    static String repair(ClusterFacts facts) {
+    static Remedy repair(ClusterFacts facts) {
         if (facts.can(Capability.CHANGE_MEMBERS)) {
             return facts.diagnosis()
                     .remedy()
                     .orElseGet(() -> repairCommand(facts.name(), facts.view(), facts.members()));
         }
-        String runbook = "quorate dr runbook -c " + facts.name();
+        Remedy runbook = Subcommand.DR_RUNBOOK.on(facts.name());
         if (facts.can(Capability.RECOVER_QUORUM)
                 && facts.view().answers().stream().noneMatch(Answered::linearizable)) {
-            return "quorate dr recover-quorum -c %s\n%s".formatted(facts.name(), runbook);
+            return Subcommand.DR_RECOVER_QUORUM.on(facts.name()).then(runbook);
         }
         return runbook;
     }
@@ -96,7 +100,7 @@ final class MemberRemedies {
 
     /// Returns the steps that restore access, if a member's etcd or host answers but cannot be
     /// used.
-    private static Optional<String> accessRemedy(
+    private static Optional<Remedy> accessRemedy(
             ClusterSpec spec, ClusterView view, MemberStatus member) {
         return view.host(member.host())
                 .filter(_ -> !member.responded())
@@ -104,12 +108,16 @@ final class MemberRemedies {
                 .or(() -> refusal(view, member).map(found -> accessRemedy(spec, found)));
     }
 
-    private static String accessRemedy(ClusterSpec spec, ProbeResult.NoResponse refusal) {
+    private static Remedy accessRemedy(ClusterSpec spec, ProbeResult.NoResponse refusal) {
         var tls = refusal.kind() == EtcdException.Kind.UNTRUSTED;
         if (spec.can(Capability.ISSUE_CERTIFICATES)) {
             return tls
-                    ? "quorate certs status -c %1$s\nquorate certs renew -c %1$s  # installs new certificates"
-                            .formatted(spec.name())
+                    ? Subcommand.CERTS_STATUS
+                            .on(spec.name())
+                            .then(
+                                    Subcommand.CERTS_RENEW
+                                            .on(spec.name())
+                                            .comment("installs new certificates"))
                     : AccessDenied.remedy(spec.name());
         }
         var external = spec.requireExternal();
@@ -129,48 +137,57 @@ final class MemberRemedies {
                         .or(() ->
                                 files.map(Object::toString)
                                         .reduce((one, other) -> one + ", " + other)
-                                        .map("put etcd's current credentials into "::concat));
-        return update.map(step -> step + "\n").orElse("")
-                + "quorate cluster apply -c %s -f COPY  # if a copy of the spec needs other endpoints, TLS files or a login"
-                        .formatted(spec.name());
+                                        .map("put etcd's current credentials into "::concat)
+                                        .map(Remedy::check));
+        return update.orElse(Remedy.NONE)
+                .then(
+                        Subcommand.CLUSTER_APPLY
+                                .on(spec.name())
+                                .with("-f", "COPY")
+                                .comment(
+                                        "if a copy of the spec needs other endpoints, TLS files or"
+                                                + " a login"));
     }
 
-    private static String inspectCommand(String cluster, ClusterView view, MemberStatus member) {
+    private static Remedy inspectCommand(String cluster, ClusterView view, MemberStatus member) {
         var server =
                 view.host(member.host()).filter(host -> !host.spec().local() && !host.reachable());
         if (server.isEmpty()) {
-            return "quorate member logs %s -c %s".formatted(member.label(), cluster);
+            return Subcommand.MEMBER_LOGS.on(cluster).with(member.label());
         }
-        var check = "quorate host check -c " + cluster;
+        var check = Subcommand.HOST_CHECK.on(cluster);
         // If no server is reachable, the cause is probably on this machine.
         if (server.get().answered().isPresent()
                 || view.hosts().stream().noneMatch(HostView::reachable)) {
             return check;
         }
         if (view.quorum().held()) {
-            return "%s\nquorate member replace %s -c %s  # if its host is lost"
-                    .formatted(check, member.label(), cluster);
+            return check.then(
+                    Subcommand.MEMBER_REPLACE
+                            .on(cluster)
+                            .with(member.label())
+                            .comment("if its host is lost"));
         }
         // A host that answers is not lost.
         if (view.hosts().stream()
                 .anyMatch(host -> host.sshRemedy().isPresent() && host.answered().isEmpty())) {
             return check;
         }
-        return "%s\nquorate dr recover-quorum -c %s  # if the hosts are lost"
-                .formatted(check, cluster);
+        return check.then(
+                Subcommand.DR_RECOVER_QUORUM.on(cluster).comment("if the hosts are lost"));
     }
 
-    private static String repairCommand(
+    private static Remedy repairCommand(
             String cluster, ClusterView view, List<MemberStatus> members) {
         var quorum = view.quorum();
         // `cluster apply` can do nothing about a server that it cannot reach.
         if (view.hosts().stream().noneMatch(host -> host.spec().local() || host.reachable())) {
-            return "quorate host check -c " + cluster;
+            return Subcommand.HOST_CHECK.on(cluster);
         }
         return members.stream()
                 .filter(member -> quorum.held() && member.needsReplacement())
                 .findFirst()
-                .map(member -> "quorate member replace %s -c %s".formatted(member.label(), cluster))
-                .orElse("quorate cluster apply -c " + cluster);
+                .map(member -> Subcommand.MEMBER_REPLACE.on(cluster).with(member.label()))
+                .orElse(Subcommand.CLUSTER_APPLY.on(cluster));
     }
 }

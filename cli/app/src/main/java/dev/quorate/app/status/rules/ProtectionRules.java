@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
@@ -186,9 +188,9 @@ final class ProtectionRules {
             return Optional.empty();
         }
         Duration objective = facts.spec().objectives().rpo().orElseThrow();
-        String usual =
+        Remedy usual =
                 facts.spec().backup().archive().isPresent() ? archiveStatus(facts) : backUp(facts);
-        String remedy =
+        Remedy remedy =
                 AutomationRules.failingJobs(facts).stream()
                         .flatMap(job -> job.remedy().stream())
                         .findFirst()
@@ -217,7 +219,7 @@ final class ProtectionRules {
                                                 Text.seconds(BackupStatus.duration(drill)),
                                                 Text.age(objective)))
                         .withSince(drill.at())
-                        .withRemedy("quorate dr status -c " + facts.name()));
+                        .withRemedy(Subcommand.DR_STATUS.on(facts.name())));
     }
 
     static Optional<Condition> drillFailed(ClusterFacts facts) {
@@ -226,27 +228,31 @@ final class ProtectionRules {
                 .map(problem ->
                         Condition.of(Reason.DRILL_FAILED, "the last drill failed: " + problem)
                                 .withSince(drill.orElseThrow().at())
-                                .withRemedy("quorate dr status -c " + facts.name()));
+                                .withRemedy(Subcommand.DR_STATUS.on(facts.name())));
     }
 
     /// Also removes the reason why the schedule takes no backup.
-    private static String backUpOnSchedule(ClusterFacts facts) {
+    private static Remedy backUpOnSchedule(ClusterFacts facts) {
         if (facts.spec().backup().snapshots().isEmpty()) {
             return backUp(facts);
         }
         if (facts.backups().nextRun(JobType.SNAPSHOT).isEmpty()) {
-            return "%s\nquorate backup schedule resume snapshot -c %s  # the schedule is paused"
-                    .formatted(backUp(facts), facts.name());
+            return backUp(facts)
+                    .then(
+                            Subcommand.BACKUP_SCHEDULE_RESUME
+                                    .on(facts.name())
+                                    .with("snapshot")
+                                    .comment("the schedule is paused"));
         }
 
         return backUp(facts);
     }
 
-    private static String backUp(ClusterFacts facts) {
-        return "quorate backup now -c " + facts.name();
+    private static Remedy backUp(ClusterFacts facts) {
+        return Subcommand.BACKUP_NOW.on(facts.name());
     }
 
-    private static String archiveStatus(ClusterFacts facts) {
-        return "quorate backup archive status -c " + facts.name();
+    private static Remedy archiveStatus(ClusterFacts facts) {
+        return Subcommand.BACKUP_ARCHIVE_STATUS.on(facts.name());
     }
 }

@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
@@ -74,7 +76,7 @@ final class RedundancyRules {
                 Condition.of(
                                 Reason.MEMBERS_MISSING,
                                 "the cluster has 2 voters, so any failure loses quorum")
-                        .withRemedy("quorate cluster scale 3 -c " + facts.name()));
+                        .withRemedy(Subcommand.CLUSTER_SCALE.on(facts.name()).with("3")));
     }
 
     static Optional<Condition> minorityOfHosts(ClusterFacts facts) {
@@ -91,8 +93,17 @@ final class RedundancyRules {
                                 "the cluster has %s, but the spec has %d hosts; a node that lost its data may have bootstrapped an empty cluster"
                                         .formatted(Text.count(members, "member"), hosts))
                         .withRemedy(
-                                "quorate dr recover-quorum -c %1$s --from MEMBER --dry-run  # with a member that still has the data\nquorate cluster apply -c %1$s -f SPEC  # or, if you removed the members, without their hosts"
-                                        .formatted(facts.name())));
+                                Subcommand.DR_RECOVER_QUORUM
+                                        .on(facts.name())
+                                        .with("--from", "MEMBER", "--dry-run")
+                                        .comment("with a member that still has the data")
+                                        .then(
+                                                Subcommand.CLUSTER_APPLY
+                                                        .on(facts.name())
+                                                        .with("-f", "SPEC")
+                                                        .comment(
+                                                                "or, if you removed the members,"
+                                                                    + " without their hosts"))));
     }
 
     static List<Condition> supersededEndpoints(ClusterFacts facts) {
@@ -104,7 +115,7 @@ final class RedundancyRules {
                 String stop = facts.spec().requireExternal().stopCommand();
                 conditions.add(
                         Condition.of(Reason.MEMBER_UNHEALTHY, host, "etcd at " + reason)
-                                .withRemedy("sudo %s  # on %s".formatted(stop, host)));
+                                .withRemedy(Remedy.shell("sudo " + stop).comment("on " + host)));
             }
         }
         return conditions;
@@ -231,7 +242,7 @@ final class RedundancyRules {
                         Condition.of(Reason.SSH_UNREACHABLE, host.name(), message)
                                 .withRemedy(
                                         host.sshRemedy()
-                                                .orElse("quorate host check -c " + facts.name())));
+                                                .orElse(Subcommand.HOST_CHECK.on(facts.name()))));
             }
         }
         return conditions;
@@ -276,11 +287,12 @@ final class RedundancyRules {
                                                 spare.get().name(),
                                                 spare.get().zone()))
                         .withRemedy(
-                                "quorate member replace %s --with %s -c %s"
-                                        .formatted(
+                                Subcommand.MEMBER_REPLACE
+                                        .on(facts.name())
+                                        .with(
                                                 crowded.getLast().member().label(),
-                                                spare.get().name(),
-                                                facts.name())));
+                                                "--with",
+                                                spare.get().name())));
     }
 
     private static List<MemberView> votersIn(ClusterView view, String zone) {

@@ -1,5 +1,6 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterStatus;
@@ -58,21 +59,22 @@ public final class StatusRules {
     }
 
     /// Withholds a remedy that cannot work before another condition has ended.
-    private static String remedy(ClusterFacts facts, Condition condition) {
+    private static Remedy remedy(ClusterFacts facts, Condition condition) {
         // The usual remedies, such as a restore, are wrong for a half-created or half-destroyed
         // cluster.
         if (LifecycleRules.ofRecord(facts.record()).isPresent()
                 && condition.reason() != Reason.LIFECYCLE_INCOMPLETE) {
-            return "";
+            return Remedy.NONE;
         }
         boolean needsTls =
                 condition.reason() != Reason.SSH_UNREACHABLE
                         && (condition.type() == Condition.Type.AVAILABILITY
                                 || condition.type() == Condition.Type.REDUNDANCY);
         if (needsTls && CertificateRules.invalid(facts).isPresent()) {
-            return "";
+            return Remedy.NONE;
         }
-        return RestoreSuggestion.withIdentity(condition.remedy().orElse(""), facts.spec());
+        return RestoreSuggestion.rendererFor(facts.spec())
+                .render(condition.remedy().orElse(Remedy.NONE));
     }
 
     /// @param store the address of the configured backup store
@@ -145,15 +147,14 @@ public final class StatusRules {
 
     /// Joins the remedies of the incidents behind the verdict, or of the warnings if the cluster is
     /// healthy.
-    private static Optional<String> next(List<Incident> incidents, Health health) {
+    private static Optional<Remedy> next(List<Incident> incidents, Health health) {
         return incidents.stream()
                 .filter(incident ->
                         health == Health.HEALTHY
                                 ? incident.first().needsAttention()
                                 : incident.first().affectsHealth())
                 .flatMap(incident -> incident.next().stream())
-                .flatMap(String::lines)
-                .distinct()
-                .reduce((first, second) -> first + "\n" + second);
+                .collect(Remedy.inOrder())
+                .ifAny();
     }
 }

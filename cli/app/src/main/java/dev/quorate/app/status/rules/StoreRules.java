@@ -1,5 +1,7 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.CopyService;
@@ -8,7 +10,6 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.SecondaryReport;
-import dev.quorate.ShellText;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
@@ -55,12 +56,13 @@ public final class StoreRules {
     }
 
     /// Returns the condition for a failed probe of the backup store.
-    public static Condition unreachable(String cluster, String problem, Optional<String> remedy) {
+    public static Condition unreachable(String cluster, String problem, Optional<Remedy> remedy) {
         return Condition.of(Reason.STORE_UNREACHABLE, "cannot use the backup store: " + problem)
                 .withRemedy(
                         remedy.orElse(
-                                "quorate backup list -c %s  # checks the store again"
-                                        .formatted(cluster)));
+                                Subcommand.BACKUP_LIST
+                                        .on(cluster)
+                                        .comment("checks the store again")));
     }
 
     /// Returns the condition for a clock that differs from the store's.
@@ -77,8 +79,10 @@ public final class StoreRules {
         return Optional.of(
                 Condition.of(Reason.CLOCK_SKEW, message)
                         .withRemedy(
-                                "timedatectl  # on the daemon's machine: shows whether the clock is"
-                                        + " synchronized"));
+                                Remedy.shell("timedatectl")
+                                        .comment(
+                                                "on the daemon's machine: shows whether the clock"
+                                                        + " is synchronized")));
     }
 
     static Optional<Condition> objectsMissing(ClusterFacts facts) {
@@ -95,7 +99,7 @@ public final class StoreRules {
                         .withRemedy(remedy(facts.spec(), last)));
     }
 
-    private static String remedy(ClusterSpec spec, StoreInventory last) {
+    private static Remedy remedy(ClusterSpec spec, StoreInventory last) {
         var cluster = spec.name();
         var refill =
                 spec.backup()
@@ -105,17 +109,25 @@ public final class StoreRules {
                                         .store()
                                         .map(to ->
                                                 CopyService.command(cluster, from, to)
-                                                        + "  # refills it from the secondary"
-                                                        + " store\n"));
+                                                        .comment(
+                                                                "refills it from the secondary"
+                                                                        + " store")));
         var past =
                 last.protection().equals(StoreProtection.NONE)
-                        ? ""
-                        : "quorate backup window -c %s --store-time %s  # the bucket before the loss; see docs/guide/ransomware.md\n"
-                                .formatted(cluster, last.intactAt().truncatedTo(ChronoUnit.MILLIS));
-        return past
-                + refill.orElse("")
-                + "quorate backup now -c %1$s\nquorate backup accept-loss -c %1$s  # only if the objects are no longer needed"
-                        .formatted(cluster);
+                        ? Remedy.NONE
+                        : Subcommand.BACKUP_WINDOW
+                                .on(cluster)
+                                .with(
+                                        "--store-time",
+                                        last.intactAt().truncatedTo(ChronoUnit.MILLIS))
+                                .comment(
+                                        "the bucket before the loss; see docs/guide/ransomware.md");
+        return past.then(refill.orElse(Remedy.NONE))
+                .then(Subcommand.BACKUP_NOW.on(cluster))
+                .then(
+                        Subcommand.BACKUP_ACCEPT_LOSS
+                                .on(cluster)
+                                .comment("only if the objects are no longer needed"));
     }
 
     static Optional<Condition> objectsUnreadable(ClusterFacts facts) {
@@ -127,8 +139,10 @@ public final class StoreRules {
                                         Reason.OBJECTS_UNREADABLE,
                                         "restores may fail: " + unread.problem())
                                 .withRemedy(
-                                        "quorate backup now -c %s  # makes the latest point restorable\n%s"
-                                                .formatted(facts.name(), unread.remedy())));
+                                        Subcommand.BACKUP_NOW
+                                                .on(facts.name())
+                                                .comment("makes the latest point restorable")
+                                                .then(unread.remedy())));
     }
 
     static List<Condition> secondary(ClusterFacts facts) {
@@ -146,20 +160,25 @@ public final class StoreRules {
                             : "the first copy is not complete";
         }
         StoreAddress store = facts.spec().backup().secondary().orElseThrow();
-        String there = " -c " + facts.name() + ShellText.arguments(store.arguments());
+
         return Stream.of(
-                        secondaryTask("copy", copy, "quorate backup copy -c " + facts.name()),
+                        secondaryTask("copy", copy, Subcommand.BACKUP_COPY.on(facts.name())),
                         secondaryTask(
                                 "retention",
                                 report.problems().retention(),
-                                "quorate backup prune" + there + " --dry-run"),
+                                Subcommand.BACKUP_PRUNE
+                                        .on(facts.name())
+                                        .withAll(store.arguments())
+                                        .with("--dry-run")),
                         secondaryTask(
-                                "drill", report.problems().drill(), "quorate dr drill" + there))
+                                "drill",
+                                report.problems().drill(),
+                                Subcommand.DR_DRILL.on(facts.name()).withAll(store.arguments())))
                 .flatMap(Optional::stream)
                 .toList();
     }
 
-    private static Optional<Condition> secondaryTask(String task, String problem, String remedy) {
+    private static Optional<Condition> secondaryTask(String task, String problem, Remedy remedy) {
         if (problem.isEmpty()) {
             return Optional.empty();
         }
@@ -204,7 +223,8 @@ public final class StoreRules {
         return Optional.of(
                 Condition.of(Reason.ESCROW_OUTDATED, message)
                         .withRemedy(
-                                "quorate backup now -c %s  # also uploads the escrow"
-                                        .formatted(facts.name())));
+                                Subcommand.BACKUP_NOW
+                                        .on(facts.name())
+                                        .comment("also uploads the escrow")));
     }
 }

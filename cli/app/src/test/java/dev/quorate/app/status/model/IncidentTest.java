@@ -2,6 +2,7 @@ package dev.quorate.app.status.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.status.model.Condition.Reason;
 
 import org.junit.jupiter.api.Test;
@@ -12,11 +13,12 @@ import java.util.Optional;
 /// Tests how conditions are grouped by their cause.
 class IncidentTest {
     private static final Condition RPO =
-            Condition.of(Reason.RPO_MISSED, "RPO is 2m").withRemedy("archive status");
+            Condition.of(Reason.RPO_MISSED, "RPO is 2m").withRemedy(Remedy.check("archive status"));
     private static final Condition ARCHIVE =
             Condition.of(Reason.ARCHIVE_FAILING, "archiving is failing: timeout");
     private static final Condition STORE =
-            Condition.of(Reason.STORE_UNREACHABLE, "no store: 503").withRemedy("list");
+            Condition.of(Reason.STORE_UNREACHABLE, "no store: 503")
+                    .withRemedy(Remedy.check("list"));
 
     private static List<Incident> group(Condition... conditions) {
         return Incident.of(List.of(conditions), Optional.empty());
@@ -24,14 +26,15 @@ class IncidentTest {
 
     private static Condition down(String member) {
         return Condition.of(Reason.MEMBER_UNHEALTHY, member, member + " has lost its data")
-                .withRemedy("check");
+                .withRemedy(Remedy.check("check"));
     }
 
     @Test
     void lostQuorumExplainsTheMembersAndTheBackupsButNotTheStore() {
         var incidents =
                 group(
-                        Condition.of(Reason.QUORUM_LOST, "quorum is lost").withRemedy("check"),
+                        Condition.of(Reason.QUORUM_LOST, "quorum is lost")
+                                .withRemedy(Remedy.check("check")),
                         down("a"),
                         down("b"),
                         RPO,
@@ -44,7 +47,7 @@ class IncidentTest {
                         "quorum is lost; a and b have lost their data; RPO is 2m; archiving is"
                                 + " failing",
                         "no store: 503");
-        assertThat(incidents.getFirst().next()).contains("check");
+        assertThat(incidents.getFirst().next()).contains(Remedy.check("check"));
     }
 
     @Test
@@ -56,7 +59,7 @@ class IncidentTest {
                 .containsExactly(
                         "no store: 503; RPO is 2m; archiving is failing", "a has lost its data");
         assertThat(incidents.getFirst().first()).isEqualTo(RPO);
-        assertThat(incidents.getFirst().next()).contains("list");
+        assertThat(incidents.getFirst().next()).contains(Remedy.check("list"));
     }
 
     @Test

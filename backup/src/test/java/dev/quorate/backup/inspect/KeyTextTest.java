@@ -1,7 +1,10 @@
-package dev.quorate;
+package dev.quorate.backup.inspect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.KeyText;
+import dev.quorate.ShellText;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

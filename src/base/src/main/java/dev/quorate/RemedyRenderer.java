@@ -1,0 +1,155 @@
+package dev.quorate;
+
+import dev.quorate.RemedyStep.Place;
+import dev.quorate.Subcommand.StoreUse;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/// Completes a [Remedy], so that its commands run as printed.
+///
+/// It keeps the steps for this place, adds the store's options, `--identity` and `--trust`, spells
+/// out the running command, and removes repeats. A remedy can be rendered again by a caller that
+/// knows more.
+///
+/// @param encrypted whether the backups of the named cluster are encrypted
+/// @param running the command whose output has the remedy; empty in the daemon
+public record RemedyRenderer(
+        Place place, Predicate<String> encrypted, Access access, Optional<RunningCommand> running) {
+    private static final List<String> UNKNOWN_IDENTITY = List.of("--identity", "FILE");
+
+    /// The options with which the running command has opened the backups. Each list has names and
+    /// values.
+    public record Access(
+            List<String> store,
+            List<String> storeTime,
+            List<String> identities,
+            List<String> trust) {
+        public static final Access NONE = new Access(List.of(), List.of(), List.of(), List.of());
+    }
+
+    /// The command that [Remedy#repeat] stands for.
+    public interface RunningCommand {
+        /// Returns the words after `quorate` that run the command again.
+        ///
+        /// @param added an option and its values; may be empty
+        List<String> repeatedWith(List<String> added);
+
+        /// Returns whether the command has this option, and was run without it.
+        boolean offers(String option);
+    }
+
+    /// Returns a renderer that knows only where Quorate is running.
+    public static RemedyRenderer at(Place place) {
+        return new RemedyRenderer(place, _ -> false, Access.NONE, Optional.empty());
+    }
+
+    public RemedyRenderer encrypted(boolean backupsEncrypted) {
+        return new RemedyRenderer(place, _ -> backupsEncrypted, access, running);
+    }
+
+    public Remedy render(Remedy remedy) {
+        var rendered = new LinkedHashSet<RemedyStep>();
+        for (RemedyStep step : remedy.steps()) {
+            if (applies(step)) {
+                rendered.add(complete(step).only(Place.ANYWHERE));
+            }
+        }
+        return new Remedy(List.copyOf(rendered));
+    }
+
+    private boolean applies(RemedyStep step) {
+        if (step.place() != Place.ANYWHERE && step.place() != place) {
+            return false;
+        }
+        // An option is no alternative if the command lacks it, or has just failed with it.
+        if (step.kind() == RemedyStep.Kind.REPEAT
+                && step.alternative()
+                && running.isPresent()
+                && !step.arguments().isEmpty()) {
+            return running.get().offers(step.arguments().getFirst());
+        }
+        return true;
+    }
+
+    private RemedyStep complete(RemedyStep step) {
+        return switch (step.kind()) {
+            case QUORATE -> withAccess(step);
+            case REPEAT -> repeated("quorate", step);
+            case REPEAT_AS_ROOT -> repeated("sudo quorate", step);
+            case SHELL, RERUN, CHECK -> step;
+        };
+    }
+
+    private RemedyStep repeated(String program, RemedyStep step) {
+        if (running.isEmpty()) {
+            return step;
+        }
+        return step.withText(
+                program + ShellText.arguments(running.get().repeatedWith(step.arguments())));
+    }
+
+    private RemedyStep withAccess(RemedyStep step) {
+        StoreUse use = storeUse(step);
+        if (use == StoreUse.NONE) {
+            return step;
+        }
+        var arguments = new ArrayList<>(step.arguments());
+        if (!arguments.contains("--store")) {
+            var store = new ArrayList<>(access.store());
+            if (use != StoreUse.WRITES && !arguments.contains("--store-time")) {
+                store.addAll(access.storeTime());
+            }
+            arguments.addAll(firstOption(arguments), store);
+        }
+        if (use == StoreUse.DECRYPTS) {
+            addIdentity(arguments, step.cluster().orElseThrow());
+        }
+        // The store in the spec is checked with the cluster's own key.
+        if (use != StoreUse.WRITES
+                && arguments.contains("--store")
+                && !arguments.contains("--trust")) {
+            arguments.addAll(access.trust());
+        }
+        return step.withArguments(arguments);
+    }
+
+    private static StoreUse storeUse(RemedyStep step) {
+        if (step.cluster().isEmpty() || step.arguments().contains("--from-file")) {
+            return StoreUse.NONE;
+        }
+        // The default level compares only the checksums of the stored bytes.
+        if (step.runs(Subcommand.BACKUP_VERIFY) && step.arguments().contains("--level")) {
+            return StoreUse.DECRYPTS;
+        }
+        return step.command().orElseThrow().storeUse();
+    }
+
+    private void addIdentity(List<String> arguments, String cluster) {
+        if (!arguments.contains("--identity")
+                && (!access.identities().isEmpty() || encrypted.test(cluster))) {
+            arguments.addAll(UNKNOWN_IDENTITY);
+        }
+        int placeholder = Collections.indexOfSubList(arguments, UNKNOWN_IDENTITY);
+        if (placeholder >= 0 && !access.identities().isEmpty()) {
+            arguments.subList(placeholder, placeholder + UNKNOWN_IDENTITY.size()).clear();
+            arguments.addAll(placeholder, access.identities());
+        }
+    }
+
+    /// Returns the quoted command, with `-c` as its first option.
+    static String commandLine(
+            Subcommand command, Optional<String> cluster, List<String> arguments) {
+        var words = new ArrayList<>(arguments);
+        cluster.ifPresent(name -> words.addAll(firstOption(words), List.of("-c", name)));
+        return "quorate " + command.text() + ShellText.arguments(words);
+    }
+
+    private static int firstOption(List<String> arguments) {
+        return (int) arguments.stream().takeWhile(word -> !word.startsWith("-")).count();
+    }
+}
