@@ -31,11 +31,7 @@ public record UnlockedOperation(Cluster cluster, String command, InstantSource c
             journal.close("done", clock.instant());
             return outcome;
         } catch (Exception failed) {
-            journal.close(
-                    failed instanceof InterruptedException
-                            ? "interrupted"
-                            : "failed: " + failed.getMessage(),
-                    clock.instant());
+            journal.endWith(failed, clock.instant());
             if (failed instanceof OperatorException error
                     && journal.written().stream()
                             .anyMatch(entry -> entry.type() == JournalEntry.Type.INTENT)) {
@@ -54,8 +50,7 @@ public record UnlockedOperation(Cluster cluster, String command, InstantSource c
             if (!earlier.closed()
                     && earlier.command().startsWith(prefix)
                     && cluster.state().writable()) {
-                records.resume(earlier, NO_EPOCH)
-                        .close("superseded by: " + command, clock.instant());
+                records.resume(earlier, NO_EPOCH).supersede(command, clock.instant());
             }
         }
     }

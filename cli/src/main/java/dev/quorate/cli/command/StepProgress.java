@@ -2,8 +2,8 @@ package dev.quorate.cli.command;
 
 import dev.quorate.Text;
 import dev.quorate.manager.apply.OperationListener;
-import dev.quorate.manager.control.OperationReport.StepReport;
 import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import org.jspecify.annotations.Nullable;
 
@@ -31,21 +31,21 @@ final class StepProgress implements OperationListener {
     }
 
     @Override
-    public void ended(Proceed step, String result, Duration took) {
+    public void ended(Proceed step, Outcome outcome, String problem, Duration took) {
         if (notice != null) {
             notice.close();
         }
 
-        if (result.equals("done")) {
+        if (outcome == Outcome.DONE) {
             lastFailure = "";
             var details = verbose ? ": %s (%s)".formatted(step.reason(), Text.seconds(took)) : "";
             terminal.note("  ✔ " + step.step().completed() + details);
-        } else if (result.startsWith(StepReport.UNVERIFIED)) {
-            terminal.note("  ! " + step.step().completed() + result.substring("done".length()));
-        } else if (!result.equals(lastFailure)) {
-            lastFailure = result;
+        } else if (outcome == Outcome.UNVERIFIED) {
+            terminal.note("  ! " + step.step().completed() + ", not verified: " + problem);
+        } else if (!problem.equals(lastFailure)) {
+            lastFailure = problem;
             terminal.note(
-                    "  ! Failed to %s: %s; retrying".formatted(step.step().summary(), result));
+                    "  ! Failed to %s: %s; retrying".formatted(step.step().summary(), problem));
         }
     }
 

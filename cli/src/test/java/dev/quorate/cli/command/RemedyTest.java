@@ -402,7 +402,7 @@ class RemedyTest {
                 .orElseThrow()
                 .write(
                         ReconcileStatus.of(
-                                "refused",
+                                ReconcileStatus.Kind.REFUSED,
                                 "QUORUM_LOST",
                                 "quorum lost",
                                 Remedy.check("start its hosts"),

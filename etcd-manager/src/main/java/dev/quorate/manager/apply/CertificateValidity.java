@@ -104,8 +104,7 @@ public final class CertificateValidity {
             // that was restored from a copy lacks the newer members.
             var member = host.identity().orElseThrow().member();
             if (host.spec().local()
-                    && host.probe() instanceof NoResponse(var reason, var _)
-                    && reason.contains("TLS failed")
+                    && host.probe().handshakeFailed()
                     && certificates.stream()
                             .noneMatch(each ->
                                     each.kind() == Kind.SERVER && each.owner().equals(member))) {
@@ -119,8 +118,9 @@ public final class CertificateValidity {
         return Stream.concat(
                         hosts.stream().map(HostView::probe),
                         view.endpoints().stream().map(EndpointView::probe))
-                .map(probe -> probe instanceof NoResponse(var reason, var _) ? reason : "")
-                .filter(reason -> reason.contains(EtcdException.INVALID_CERTIFICATE))
+                .flatMap(probe -> probe.refusal().stream())
+                .filter(refusal -> refusal.kind() == EtcdException.Kind.SERVER_CERTIFICATE_EXPIRED)
+                .map(NoResponse::reason)
                 .findFirst()
                 .map(reason -> new Refuse(ErrorCode.CERT_EXPIRED, reason, renew));
     }

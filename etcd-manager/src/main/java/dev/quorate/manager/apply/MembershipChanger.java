@@ -20,6 +20,7 @@ import dev.quorate.manager.plan.model.PlanStep.MoveLeader;
 import dev.quorate.manager.plan.model.PlanStep.PromoteLearner;
 import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -35,11 +36,6 @@ import java.util.TreeMap;
 /// member list and Raft term as the view. etcd's calls have no fencing token, so this is the only
 /// protection.
 public final class MembershipChanger {
-    /// The message prefix of a change that certainly was not applied.
-    public static final String REJECTED = "etcd rejected the change: ";
-
-    /// The message prefix of a change that may or may not have been applied.
-    public static final String OUTCOME_UNKNOWN = "outcome unknown: ";
 
     /// One election timeout. A quorum that commits more slowly is too unreliable for a membership
     /// change, even if monitoring uses a longer timeout.
@@ -182,8 +178,10 @@ public final class MembershipChanger {
                     new Applied(Map.of());
             case ChangeOutcome.Refused(var kind, var message) when kind == Refusal.DENIED ->
                     throw AccessDenied.of(cluster, message, "No further step was started.");
-            case ChangeOutcome.Refused(var _, var message) -> new Failed(REJECTED + message);
-            case ChangeOutcome.Unknown(var message) -> new Failed(OUTCOME_UNKNOWN + message);
+            case ChangeOutcome.Refused(var _, var message) ->
+                    new Failed(Outcome.REJECTED, "etcd rejected the change: " + message);
+            case ChangeOutcome.Unknown(var message) ->
+                    new Failed(Outcome.UNKNOWN, "outcome unknown: " + message);
         };
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.manager.apply;
 
 import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import java.time.Duration;
 import java.util.List;
@@ -10,7 +11,8 @@ import java.util.Optional;
 public interface OperationListener {
     void began(Proceed step);
 
-    void ended(Proceed step, String result, Duration took);
+    /// @param problem why the step failed or is unverified; empty if it is done
+    void ended(Proceed step, Outcome outcome, String problem, Duration took);
 
     /// Reports a wait. Called again when the reason changes.
     void waiting(String reason);
@@ -26,7 +28,7 @@ public interface OperationListener {
             public void began(Proceed step) {}
 
             @Override
-            public void ended(Proceed step, String result, Duration took) {}
+            public void ended(Proceed step, Outcome outcome, String problem, Duration took) {}
 
             @Override
             public void waiting(String reason) {}

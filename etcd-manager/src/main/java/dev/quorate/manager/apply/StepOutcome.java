@@ -1,5 +1,7 @@
 package dev.quorate.manager.apply;
 
+import dev.quorate.manager.state.JournalEntry.Outcome;
+
 import java.util.Map;
 import java.util.Optional;
 
@@ -18,5 +20,9 @@ public sealed interface StepOutcome {
     record Checked(Optional<String> obstacle) implements StepOutcome {}
 
     /// The step failed or its outcome is unknown. The next observation shows which.
-    record Failed(String message) implements StepOutcome {}
+    record Failed(Outcome outcome, String message) implements StepOutcome {
+        public Failed(String message) {
+            this(Outcome.FAILED, message);
+        }
+    }
 }

@@ -312,17 +312,12 @@ public record ClusterContext(
                             executor,
                             listener);
             for (var earlier : killed) {
-                journal.resume(earlier, lock.epoch())
-                        .close("superseded by: " + request.command(), clock.instant());
+                journal.resume(earlier, lock.epoch()).supersede(request.command(), clock.instant());
             }
             return report;
         } catch (OperatorException | IOException | InterruptedException failed) {
             if (writer.written().getLast().type() != JournalEntry.Type.CLOSED) {
-                writer.close(
-                        failed instanceof InterruptedException
-                                ? "interrupted"
-                                : "failed: " + failed.getMessage(),
-                        clock.instant());
+                writer.endWith(failed, clock.instant());
             }
             throw failed;
         }
@@ -498,7 +493,7 @@ public record ClusterContext(
         }
         requireNoBlockingOperation(request.intent());
         journal.resume(unfinished.get(), lock.epoch(), request.user())
-                .close("superseded by: " + request.command(), clock.instant());
+                .supersede(request.command(), clock.instant());
     }
 
     /// Explains an in-place restore that has begun. Only another restore or a destroy can follow

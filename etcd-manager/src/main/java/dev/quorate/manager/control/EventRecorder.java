@@ -66,16 +66,28 @@ final class EventRecorder {
         return switch (decision) {
             case Refuse(var code, var hazard, var remedy, var _) ->
                     Optional.of(
-                            status("refused", code.name(), hazard, remedy, now, Optional.empty()));
+                            status(
+                                    ReconcileStatus.Kind.REFUSED,
+                                    code.name(),
+                                    hazard,
+                                    remedy,
+                                    now,
+                                    Optional.empty()));
             case Wait(var reason, var deadline, var idle) when idle ->
                     Optional.of(
-                            status("waiting", "", reason, Remedy.NONE, now, Optional.of(deadline)));
+                            status(
+                                    ReconcileStatus.Kind.WAITING,
+                                    "",
+                                    reason,
+                                    Remedy.NONE,
+                                    now,
+                                    Optional.of(deadline)));
             case Wait _, Proceed _, Converged _ -> Optional.empty();
         };
     }
 
     void healthy(String text, Instant now) throws IOException {
-        settle(status("healthy", "", text, Remedy.NONE, now, Optional.empty()));
+        settle(status(ReconcileStatus.Kind.HEALTHY, "", text, Remedy.NONE, now, Optional.empty()));
     }
 
     private void settle(ReconcileStatus status) throws IOException {
@@ -91,7 +103,7 @@ final class EventRecorder {
     }
 
     private static boolean refusal(ReconcileStatus status) {
-        return status.kind().equals("refused");
+        return status.kind() == ReconcileStatus.Kind.REFUSED;
     }
 
     private static boolean within(Duration time, @Nullable Instant before, Instant now) {
@@ -99,11 +111,11 @@ final class EventRecorder {
     }
 
     void acting(String text, Instant now) throws IOException {
-        publish(status("acting", "", text, Remedy.NONE, now, Optional.empty()));
+        publish(status(ReconcileStatus.Kind.ACTING, "", text, Remedy.NONE, now, Optional.empty()));
     }
 
     void waiting(String text, Instant now, Optional<Instant> until) throws IOException {
-        publish(status("waiting", "", text, Remedy.NONE, now, until));
+        publish(status(ReconcileStatus.Kind.WAITING, "", text, Remedy.NONE, now, until));
     }
 
     /// Records a wait for a condition that may be short-lived or flapping.
@@ -127,11 +139,11 @@ final class EventRecorder {
     }
 
     void refused(String code, String text, Remedy remedy, Instant now) throws IOException {
-        settle(status("refused", code, text, remedy, now, Optional.empty()));
+        settle(status(ReconcileStatus.Kind.REFUSED, code, text, remedy, now, Optional.empty()));
     }
 
     private static ReconcileStatus status(
-            String kind,
+            ReconcileStatus.Kind kind,
             String code,
             String text,
             Remedy remedy,
@@ -205,7 +217,7 @@ final class EventRecorder {
     }
 
     private static boolean isEvent(ReconcileStatus status) {
-        return status.kind().equals("waiting") || refusal(status);
+        return status.kind() == ReconcileStatus.Kind.WAITING || refusal(status);
     }
 
     private static ClusterEvent entry(ReconcileStatus status) {
@@ -219,7 +231,7 @@ final class EventRecorder {
         var event =
                 (refusal(status) && prefix.isEmpty() ? LOG.atWarn() : LOG.atInfo())
                         .addKeyValue("cluster", state.name())
-                        .addKeyValue("decision", status.kind());
+                        .addKeyValue("decision", status.kind().text());
         if (!status.code().isEmpty()) {
             event = event.addKeyValue("code", status.code());
         }

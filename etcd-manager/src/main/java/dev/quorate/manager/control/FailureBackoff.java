@@ -5,7 +5,6 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
-import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.MoveLeader;
@@ -64,7 +63,7 @@ final class FailureBackoff {
         var unanswered =
                 asksEtcd(tried.get())
                         && problem.code() == ErrorCode.STEP_FAILED
-                        && !failed.get().reason().startsWith(MembershipChanger.REJECTED);
+                        && !failed.get().is(JournalEntry.Outcome.REJECTED);
         var conditionKinds = conditionKinds(conditions);
         var before = last;
         var pause =

@@ -1,6 +1,5 @@
 package dev.quorate.manager.control;
 
-import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.RolloutHistory;
 import dev.quorate.manager.json.JsonFormat;
 import dev.quorate.manager.plan.model.ClusterHistory.Join;
@@ -196,7 +195,7 @@ public final class JournalSummary {
     }
 
     private static boolean outcomeUnknown(JournalEntry failed) {
-        return failed.reason().startsWith(MembershipChanger.OUTCOME_UNKNOWN);
+        return failed.is(JournalEntry.Outcome.UNKNOWN);
     }
 
     /// Tracks the member names in use. A request with an unknown outcome may still arrive, so its

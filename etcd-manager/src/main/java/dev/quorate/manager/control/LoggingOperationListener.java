@@ -2,6 +2,7 @@ package dev.quorate.manager.control;
 
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.plan.model.Decision.Proceed;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,23 +32,20 @@ public final class LoggingOperationListener implements OperationListener {
     }
 
     @Override
-    public void ended(Proceed step, String result, Duration took) {
+    public void ended(Proceed step, Outcome outcome, String problem, Duration took) {
         lastWait = "";
-        var done =
-                result.equals("done") || result.startsWith(OperationReport.StepReport.UNVERIFIED);
-        if (!done && result.equals(lastProblem)) {
+        boolean done = outcome == Outcome.DONE || outcome == Outcome.UNVERIFIED;
+        String doubt = outcome == Outcome.UNVERIFIED ? ", not verified: " + problem : "";
+        if (!done && problem.equals(lastProblem)) {
             return;
         }
-        lastProblem = done ? "" : result;
+        lastProblem = done ? "" : problem;
         (done ? LOG.atInfo() : LOG.atWarn())
                 .addKeyValue("cluster", cluster)
                 .addKeyValue("step", step.step().summary())
                 .addKeyValue("reason", step.reason())
                 .addKeyValue("ms", took.toMillis())
-                .log(
-                        done
-                                ? step.step().completed() + result.substring("done".length())
-                                : "step failed: " + result);
+                .log(done ? step.step().completed() + doubt : "step failed: " + problem);
     }
 
     @Override

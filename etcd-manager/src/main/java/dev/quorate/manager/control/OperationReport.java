@@ -1,5 +1,8 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.state.JournalEntry.Outcome;
+
 import java.time.Duration;
 import java.util.List;
 
@@ -16,14 +19,20 @@ public record OperationReport(
     /// Returns the time spent building and installing restored data.
     public Duration installTime() {
         return steps.stream()
-                .filter(step -> step.step().startsWith("install "))
+                .filter(step -> step.step() instanceof PlanStep.InstallRestoredData)
                 .map(StepReport::took)
                 .reduce(Duration.ZERO, Duration::plus);
     }
 
-    /// @param step the step's summary
-    /// @param result `done`, [#UNVERIFIED] with the cause, or the error message
-    public record StepReport(String step, String reason, String result, Duration took) {
-        public static final String UNVERIFIED = "done, not verified: ";
+    /// @param problem why the step failed or is unverified; empty if it is done
+    public record StepReport(
+            PlanStep step, String reason, Outcome outcome, String problem, Duration took) {
+        /// Describes the outcome.
+        public String result() {
+            if (outcome == Outcome.UNVERIFIED) {
+                return "done, not verified: " + problem;
+            }
+            return outcome == Outcome.DONE ? "done" : problem;
+        }
     }
 }

@@ -207,18 +207,18 @@ final class OperationRunner {
                     var unverified =
                             steps.stream()
                                     .anyMatch(step ->
-                                            step.result().startsWith(StepReport.UNVERIFIED));
+                                            step.outcome() == JournalEntry.Outcome.UNVERIFIED);
                     var result = unverified ? reason + ", not all verified" : reason;
                     journal.close(result, voters, now);
                     return new Outcome(Optional.of(new Converged(result)), steps, begun);
                 }
                 case Refuse refuse -> {
-                    journal.close("refused: " + refuse.problem(), now);
+                    journal.end(JournalEntry.Outcome.REFUSED, "refused: " + refuse.problem(), now);
                     return new Outcome(Optional.of(decision), steps, begun);
                 }
                 case Wait(var reason, var _, var idle) -> {
                     if (idle) {
-                        journal.close("waiting: " + reason, now);
+                        journal.end(JournalEntry.Outcome.WAITING, "waiting: " + reason, now);
                         return new Outcome(Optional.of(decision), steps, begun);
                     }
                     stopAtDeadline(journal, history, steps, reason, now, deadline);
@@ -270,27 +270,36 @@ final class OperationRunner {
                         : attempt(journal, proceed, view, steps);
         var ended = clock.instant();
         var took = Duration.between(began, ended);
-        return switch (outcome) {
-            case Applied(var evidence) -> {
-                journal.done(step, evidence, ended);
-                listener.ended(proceed, "done", took);
-                steps.add(new StepReport(step.summary(), proceed.reason(), "done", took));
-                yield true;
-            }
-            case StepOutcome.Checked(var obstacle) -> {
-                var result = obstacle.map(cause -> StepReport.UNVERIFIED + cause).orElse("done");
-                journal.checked(step, obstacle.isEmpty() ? "verified" : result, ended);
-                listener.ended(proceed, result, took);
-                steps.add(new StepReport(step.summary(), proceed.reason(), result, took));
-                yield true;
-            }
-            case Failed(var message) -> {
-                journal.failed(step, message, ended);
-                listener.ended(proceed, message, took);
-                steps.add(new StepReport(step.summary(), proceed.reason(), message, took));
-                yield false;
-            }
-        };
+        StepReport report =
+                switch (outcome) {
+                    case Applied(var evidence) -> {
+                        journal.done(step, evidence, ended);
+                        yield new StepReport(
+                                step, proceed.reason(), JournalEntry.Outcome.DONE, "", took);
+                    }
+                    case StepOutcome.Checked(var obstacle) -> {
+                        var result =
+                                obstacle.isEmpty()
+                                        ? JournalEntry.Outcome.DONE
+                                        : JournalEntry.Outcome.UNVERIFIED;
+                        var checked =
+                                new StepReport(
+                                        step, proceed.reason(), result, obstacle.orElse(""), took);
+                        journal.checked(
+                                step,
+                                result,
+                                obstacle.isEmpty() ? "verified" : checked.result(),
+                                ended);
+                        yield checked;
+                    }
+                    case Failed(var result, var message) -> {
+                        journal.failed(step, result, message, ended);
+                        yield new StepReport(step, proceed.reason(), result, message, took);
+                    }
+                };
+        listener.ended(proceed, report.outcome(), report.problem(), took);
+        steps.add(report);
+        return !(outcome instanceof Failed);
     }
 
     private StepOutcome attempt(
@@ -316,7 +325,7 @@ final class OperationRunner {
         if (turn.unattended()) {
             return new Failed(message);
         }
-        journal.failed(proceed.step(), message, clock.instant());
+        journal.failed(proceed.step(), JournalEntry.Outcome.FAILED, message, clock.instant());
         throw problem;
     }
 
@@ -332,7 +341,7 @@ final class OperationRunner {
         var last = steps.getLast();
         var look = Subcommand.CLUSTER_STATUS.on(spec.name());
         throw ErrorCode.STEP_FAILED.error(
-                "cannot %s: %s".formatted(last.step(), last.result()),
+                "cannot %s: %s".formatted(last.step().summary(), last.problem()),
                 "Earlier steps were completed. No further step was started.",
                 turn.unattended()
                         ? look.comment("the daemon retries automatically")

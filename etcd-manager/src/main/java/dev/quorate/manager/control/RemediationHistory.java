@@ -1,6 +1,5 @@
 package dev.quorate.manager.control;
 
-import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberCondition;
@@ -131,7 +130,7 @@ final class RemediationHistory {
                                 replacedExternally(step, entry.evidence());
                             }
                             case FAILED -> {
-                                if (!entry.reason().startsWith(MembershipChanger.OUTCOME_UNKNOWN)) {
+                                if (!entry.is(JournalEntry.Outcome.UNKNOWN)) {
                                     undone(intent, step);
                                 }
                             }

@@ -2,8 +2,6 @@ package dev.quorate.manager.etcd;
 
 /// A failed call to an etcd endpoint. The caller decides what it means for the cluster.
 public final class EtcdException extends Exception {
-    /// Part of the message if the endpoint's certificate has expired or is not yet valid.
-    public static final String INVALID_CERTIFICATE = "TLS failed: the server certificate";
 
     private final Kind kind;
 
@@ -30,12 +28,24 @@ public final class EtcdException extends Exception {
         /// TLS failed: the endpoint rejected the client certificate, or its own certificate is not
         /// trusted.
         UNTRUSTED,
+        /// TLS failed, because the endpoint's certificate has expired or is not yet valid.
+        SERVER_CERTIFICATE_EXPIRED,
+        /// Quorate's own certificate, key or CA file cannot be used.
+        TLS_FILES,
         /// Authentication is enabled and Quorate's user lacks the permission.
         DENIED,
         /// The revision is compacted or in the future.
         OUT_OF_RANGE,
         /// This etcd version does not support the call.
         UNSUPPORTED,
-        OTHER
+        OTHER;
+
+        public boolean handshakeFailed() {
+            return this == UNTRUSTED || this == SERVER_CERTIFICATE_EXPIRED;
+        }
+
+        public boolean concernsTls() {
+            return handshakeFailed() || this == TLS_FILES;
+        }
     }
 }

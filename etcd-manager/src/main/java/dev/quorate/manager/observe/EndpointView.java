@@ -6,7 +6,12 @@ import java.net.URI;
 import java.util.Optional;
 
 /// The result of probing one client URL of an external cluster.
-public record EndpointView(URI url, ProbeResult probe) {
+///
+/// @param superseded whether a member that a restore has left out responds there
+public record EndpointView(URI url, ProbeResult probe, boolean superseded) {
+    public EndpointView(URI url, ProbeResult probe) {
+        this(url, probe, false);
+    }
 
     public Optional<Answered> answered() {
         return probe instanceof Answered status ? Optional.of(status) : Optional.empty();

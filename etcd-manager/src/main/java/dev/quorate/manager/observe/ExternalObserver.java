@@ -39,7 +39,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
     public static final String PROXY = " is a gRPC proxy, which hides the cluster's members";
 
     /// Follows the URL of a member that a restore has left out.
-    public static final String SUPERSEDED =
+    private static final String SUPERSEDED =
             " is running with the data from before the recovery; writes to it are not in the"
                     + " cluster or its backups";
 
@@ -104,7 +104,8 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
         for (var at :
                 probe(new Probes(etcd.etcd(), Duration.ZERO), leftOut, Duration.ofSeconds(1))) {
             if (at.answered().filter(status -> status.clusterId() != clusterId).isPresent()) {
-                endpoints.add(new EndpointView(at.url(), new NoResponse(at.url() + SUPERSEDED)));
+                endpoints.add(
+                        new EndpointView(at.url(), new NoResponse(at.url() + SUPERSEDED), true));
             }
         }
         var members =

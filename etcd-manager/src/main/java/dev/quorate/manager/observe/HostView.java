@@ -104,13 +104,17 @@ public record HostView(
     /// @param text the cause and the evidence, on one line
     /// @param sshRemedy present if the host answered, but the SSH login failed
     public record ExitCause(
-            boolean corrupt, boolean beforeData, String text, Optional<Remedy> sshRemedy) {
+            boolean corrupt,
+            boolean beforeData,
+            boolean diskFull,
+            String text,
+            Optional<Remedy> sshRemedy) {
         public ExitCause(boolean corrupt, boolean beforeData, String text) {
-            this(corrupt, beforeData, text, Optional.empty());
+            this(corrupt, beforeData, false, text, Optional.empty());
         }
 
-        public boolean diskFull() {
-            return text.startsWith("disk full");
+        public static ExitCause ofFullDisk(String text) {
+            return new ExitCause(false, false, true, text, Optional.empty());
         }
     }
 

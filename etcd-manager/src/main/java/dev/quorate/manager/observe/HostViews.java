@@ -132,13 +132,8 @@ final class HostViews {
             // (server/embed/etcd.go, StartEtcd).
             case PORT_TAKEN, TLS_FILES, CONFIG ->
                     Optional.of(new ExitCause(false, true, text(failure)));
-            case REMOVED,
-                    DISK_FULL,
-                    PERMISSION,
-                    CLUSTER_MISMATCH,
-                    PEERS_UNREACHABLE,
-                    REFUSED,
-                    UNKNOWN ->
+            case DISK_FULL -> Optional.of(ExitCause.ofFullDisk(text(failure)));
+            case REMOVED, PERMISSION, CLUSTER_MISMATCH, PEERS_UNREACHABLE, REFUSED, UNKNOWN ->
                     Optional.of(new ExitCause(false, false, text(failure)));
         };
     }

@@ -309,6 +309,7 @@ public final class Observer {
                                     new ExitCause(
                                             false,
                                             false,
+                                            false,
                                             HostViews.describe(host, unreadable),
                                             remedy)));
         }

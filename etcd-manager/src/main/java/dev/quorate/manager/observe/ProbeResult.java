@@ -19,11 +19,15 @@ public sealed interface ProbeResult {
     /// healthy.
     default Optional<NoResponse> refusal() {
         return this instanceof NoResponse failed
-                        && (failed.kind() == EtcdException.Kind.UNTRUSTED
+                        && (failed.kind().concernsTls()
                                 || failed.kind() == EtcdException.Kind.DENIED
                                 || failed.kind() == EtcdException.Kind.UNSUPPORTED)
                 ? Optional.of(failed)
                 : Optional.empty();
+    }
+
+    default boolean handshakeFailed() {
+        return this instanceof NoResponse failed && failed.kind().handshakeFailed();
     }
 
     /// Returns whether a longer deadline could have shown a healthy voter.

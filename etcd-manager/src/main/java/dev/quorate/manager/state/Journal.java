@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -106,6 +107,11 @@ public record Journal(JournalStorage storage) {
             return entries.stream().filter(entry -> entry.type() == JournalEntry.Type.DONE).count();
         }
 
+        /// Returns empty if the operation is unfinished.
+        public Optional<Outcome> outcome() {
+            return closed() ? end().outcome() : Optional.empty();
+        }
+
         /// Returns the result, or `unfinished`.
         public String result() {
             return closed() ? end().reason() : "unfinished";
@@ -195,7 +201,13 @@ public record Journal(JournalStorage storage) {
         members.ifPresent(wanted -> evidence.put(JournalEntry.MEMBERS, wanted.toString()));
         var writer = new Writer(id, 0, epoch, Map.of());
         writer.append(
-                JournalEntry.Type.OPENED, Optional.of(intent), Optional.empty(), "", evidence, now);
+                JournalEntry.Type.OPENED,
+                Optional.empty(),
+                Optional.of(intent),
+                Optional.empty(),
+                "",
+                evidence,
+                now);
         return writer;
     }
 
@@ -209,6 +221,7 @@ public record Journal(JournalStorage storage) {
         var writer = new Writer(nextId(kind, now), 0, epoch, Map.of());
         writer.append(
                 JournalEntry.Type.OPENED,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 "",
@@ -303,6 +316,7 @@ public record Journal(JournalStorage storage) {
             append(
                     JournalEntry.Type.INTENT,
                     Optional.empty(),
+                    Optional.empty(),
                     Optional.of(step),
                     reason,
                     Map.of(),
@@ -311,12 +325,21 @@ public record Journal(JournalStorage storage) {
 
         public void done(PlanStep step, Map<String, String> evidence, Instant now)
                 throws IOException {
-            append(JournalEntry.Type.DONE, Optional.empty(), Optional.of(step), "", evidence, now);
-        }
-
-        public void checked(PlanStep step, String result, Instant now) throws IOException {
             append(
                     JournalEntry.Type.DONE,
+                    Optional.of(Outcome.DONE),
+                    Optional.empty(),
+                    Optional.of(step),
+                    "",
+                    evidence,
+                    now);
+        }
+
+        public void checked(PlanStep step, Outcome outcome, String result, Instant now)
+                throws IOException {
+            append(
+                    JournalEntry.Type.DONE,
+                    Optional.of(outcome),
                     Optional.empty(),
                     Optional.of(step),
                     result,
@@ -324,9 +347,11 @@ public record Journal(JournalStorage storage) {
                     now);
         }
 
-        public void failed(PlanStep step, String reason, Instant now) throws IOException {
+        public void failed(PlanStep step, Outcome outcome, String reason, Instant now)
+                throws IOException {
             append(
                     JournalEntry.Type.FAILED,
+                    Optional.of(outcome),
                     Optional.empty(),
                     Optional.of(step),
                     reason,
@@ -340,8 +365,15 @@ public record Journal(JournalStorage storage) {
         /// @param reason the reason for the step, or the error message
         public void unplanned(JournalEntry.Type type, String action, String reason, Instant now)
                 throws IOException {
+            Optional<Outcome> outcome =
+                    switch (type) {
+                        case OPENED, INTENT -> Optional.empty();
+                        case DONE, CLOSED -> Optional.of(Outcome.DONE);
+                        case FAILED -> Optional.of(Outcome.FAILED);
+                    };
             append(
                     type,
+                    outcome,
                     Optional.empty(),
                     Optional.empty(),
                     reason,
@@ -365,6 +397,7 @@ public record Journal(JournalStorage storage) {
             }
             append(
                     JournalEntry.Type.CLOSED,
+                    Optional.of(Outcome.DONE),
                     Optional.empty(),
                     Optional.empty(),
                     result,
@@ -372,8 +405,34 @@ public record Journal(JournalStorage storage) {
                     now);
         }
 
+        /// Closes an operation that did not reach the requested state.
+        public void end(Outcome outcome, String result, Instant now) throws IOException {
+            append(
+                    JournalEntry.Type.CLOSED,
+                    Optional.of(outcome),
+                    Optional.empty(),
+                    Optional.empty(),
+                    result,
+                    closingEvidence,
+                    now);
+        }
+
+        public void endWith(Exception failure, Instant now) throws IOException {
+            if (failure instanceof InterruptedException) {
+                end(Outcome.INTERRUPTED, "interrupted", now);
+            } else {
+                end(Outcome.FAILED, "failed: " + failure.getMessage(), now);
+            }
+        }
+
+        /// @param command the command line of the operation that takes this one's place
+        public void supersede(String command, Instant now) throws IOException {
+            end(Outcome.SUPERSEDED, "superseded by: " + command, now);
+        }
+
         private void append(
                 JournalEntry.Type type,
+                Optional<Outcome> outcome,
                 Optional<Intent> intent,
                 Optional<PlanStep> step,
                 String reason,
@@ -390,7 +449,8 @@ public record Journal(JournalStorage storage) {
                             intent,
                             step,
                             reason,
-                            evidence);
+                            evidence,
+                            outcome);
             storage.append(id, entry);
             seq++;
             written.add(entry);

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -53,14 +54,7 @@ public record JournalCheckpoint(String summary, List<Total> totals) {
     }
 
     private static Total total(Operation operation) {
-        // The closing reason starts with a keyword unless the operation succeeded.
-        var word = operation.result().split(":", 2)[0];
-        var result =
-                switch (word) {
-                    case "refused", "waiting", "failed", "interrupted" -> word;
-                    case "superseded by" -> "superseded";
-                    default -> "done";
-                };
+        String result = operation.outcome().orElseThrow().name().toLowerCase(Locale.ROOT);
         var took = Duration.between(operation.openedAt(), operation.entries().getLast().at());
         return new Total(operation.kind(), result, 1, Math.max(0, took.toMillis()));
     }

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 /// @param step the planned step that the entry is about
 /// @param reason the reason for the step, or the error message
 /// @param evidence resulting IDs, digests and paths
+/// @param outcome present for the types `DONE`, `FAILED` and `CLOSED`
 public record JournalEntry(
         int format,
         long seq,
@@ -28,7 +29,8 @@ public record JournalEntry(
         Optional<Intent> intent,
         Optional<PlanStep> step,
         String reason,
-        Map<String, String> evidence) {
+        Map<String, String> evidence,
+        Optional<Outcome> outcome) {
     static final int FORMAT = 1;
     static final String ACTION = "action";
     static final String MEMBERS = "members";
@@ -36,6 +38,48 @@ public record JournalEntry(
 
     public JournalEntry {
         evidence = Map.copyOf(evidence);
+        if (outcome.isEmpty()) {
+            outcome = outcomeOfOldEntry(type, reason);
+        }
+    }
+
+    /// Creates an entry as it was stored before entries had an outcome.
+    public JournalEntry(
+            int format,
+            long seq,
+            long epoch,
+            Instant at,
+            Type type,
+            Optional<Intent> intent,
+            Optional<PlanStep> step,
+            String reason,
+            Map<String, String> evidence) {
+        this(format, seq, epoch, at, type, intent, step, reason, evidence, Optional.empty());
+    }
+
+    /// Earlier versions stored the outcome as the start of the reason. These texts are a frozen
+    /// format.
+    private static Optional<Outcome> outcomeOfOldEntry(Type type, String reason) {
+        if (type == Type.OPENED || type == Type.INTENT) {
+            return Optional.empty();
+        }
+        String start = reason.split(":", 2)[0];
+        return Optional.of(
+                switch (type + " " + start) {
+                    case "DONE done, not verified" -> Outcome.UNVERIFIED;
+                    case "FAILED etcd rejected the change" -> Outcome.REJECTED;
+                    case "FAILED outcome unknown" -> Outcome.UNKNOWN;
+                    case "CLOSED refused" -> Outcome.REFUSED;
+                    case "CLOSED waiting" -> Outcome.WAITING;
+                    case "CLOSED failed" -> Outcome.FAILED;
+                    case "CLOSED interrupted" -> Outcome.INTERRUPTED;
+                    case "CLOSED superseded by" -> Outcome.SUPERSEDED;
+                    default -> type == Type.FAILED ? Outcome.FAILED : Outcome.DONE;
+                });
+    }
+
+    public boolean is(Outcome wanted) {
+        return outcome.equals(Optional.of(wanted));
     }
 
     /// Adds a machine to the user of an opening entry that names none.
@@ -45,7 +89,8 @@ public record JournalEntry(
             changed.computeIfPresent(
                     Journal.USER, (_, user) -> user.contains("@") ? user : user + "@" + machine);
         }
-        return new JournalEntry(format, seq, epoch, at, type, intent, step, reason, changed);
+        return new JournalEntry(
+                format, seq, epoch, at, type, intent, step, reason, changed, outcome);
     }
 
     /// Describes the step. Empty for the opening and closing entries.
@@ -74,5 +119,24 @@ public record JournalEntry(
         DONE,
         FAILED,
         CLOSED
+    }
+
+    /// How a step or an operation has ended. Decisions use this, and never the text of the reason.
+    public enum Outcome {
+        DONE,
+        /// The step took effect, but its result could not be checked.
+        UNVERIFIED,
+        FAILED,
+        /// etcd certainly has not applied the membership change.
+        REJECTED,
+        /// etcd may or may not have applied the membership change.
+        UNKNOWN,
+        /// The planner has refused to continue the operation.
+        REFUSED,
+        /// The operation has nothing to do until later.
+        WAITING,
+        INTERRUPTED,
+        /// Another operation has taken its place.
+        SUPERSEDED
     }
 }

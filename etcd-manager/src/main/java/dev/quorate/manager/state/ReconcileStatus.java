@@ -1,24 +1,26 @@
 package dev.quorate.manager.state;
 
+import com.fasterxml.jackson.annotation.JsonValue;
+
 import dev.quorate.Remedy;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The daemon's last decision about a cluster.
 ///
-/// @param kind `healthy`, `acting`, `waiting` or `refused`
 /// @param code the error code of a refusal, otherwise empty
 /// @param text the reason
-/// @param remedy the next commands for the operator, one per line; may be empty
+/// @param remedy may be empty
 /// @param since the time at which the decision was first made
 /// @param until the time at which the decision expires
 /// @param outstanding all outstanding refusals and waits, possibly including this one
 public record ReconcileStatus(
         int format,
-        String kind,
+        Kind kind,
         String code,
         String text,
         Remedy remedy,
@@ -27,12 +29,25 @@ public record ReconcileStatus(
         List<ReconcileStatus> outstanding) {
     private static final int FORMAT = 1;
 
+    /// What the daemon is doing about the cluster.
+    public enum Kind {
+        HEALTHY,
+        ACTING,
+        WAITING,
+        REFUSED;
+
+        @JsonValue
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
     public ReconcileStatus {
         outstanding = List.copyOf(outstanding);
     }
 
     public static ReconcileStatus of(
-            String kind,
+            Kind kind,
             String code,
             String text,
             Remedy remedy,
@@ -56,7 +71,7 @@ public record ReconcileStatus(
 
     /// Returns whether both report the same decision, ignoring times.
     public boolean sameDecision(ReconcileStatus other) {
-        return kind.equals(other.kind) && code.equals(other.code) && text.equals(other.text);
+        return kind == other.kind && code.equals(other.code) && text.equals(other.text);
     }
 
     /// Returns this decision and the other outstanding ones.

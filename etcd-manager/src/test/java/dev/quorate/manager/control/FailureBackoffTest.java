@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.Remedy;
-import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.value.MemberId;
@@ -38,7 +37,7 @@ class FailureBackoffTest {
                 List.of(
                         "h1:2379 did not confirm the member list: deadline exceeded",
                         "a leader election took place: Raft term is 3, expected 2",
-                        MembershipChanger.OUTCOME_UNKNOWN + "deadline exceeded")) {
+                        "outcome unknown: deadline exceeded")) {
             assertThat(pause(REMOVE, why, ErrorCode.STEP_FAILED)).isEqualTo(Duration.ofMinutes(1));
         }
     }
@@ -47,7 +46,7 @@ class FailureBackoffTest {
     void backsOffRejectionsUpToAnHour() throws IOException {
         var hour = Duration.ofHours(1);
 
-        assertThat(pause(REMOVE, MembershipChanger.REJECTED + "no", ErrorCode.STEP_FAILED))
+        assertThat(pause(REMOVE, "etcd rejected the change: no", ErrorCode.STEP_FAILED))
                 .isEqualTo(hour);
         assertThat(pause(REMOVE, "etcd denies membership changes", ErrorCode.ETCD_DENIED))
                 .isEqualTo(hour);
@@ -62,7 +61,13 @@ class FailureBackoffTest {
                 new Journal(new DiscardingStorage())
                         .begin("1-heal", new Intent.Repair(), "daemon", "heal", 1, AT);
         for (var i = 0; i < TRIES; i++) {
-            run.failed(step, why, AT);
+            run.failed(
+                    step,
+                    why.startsWith("etcd rejected")
+                            ? JournalEntry.Outcome.REJECTED
+                            : JournalEntry.Outcome.UNKNOWN,
+                    "any wording",
+                    AT);
             backoff.recordFailure(
                     run, code.error(why, "", Remedy.check("look")).as(Failure.FAILED), Map.of());
         }

@@ -2,7 +2,6 @@ package dev.quorate.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.ClusterHistory.Join;
 import dev.quorate.manager.plan.model.Intent;
@@ -74,13 +73,7 @@ class HistoryBuilderTest {
 
     @Test
     void explainsLearnerWhenResponseWasLost() {
-        asks(1, ADD)
-                .write(
-                        1,
-                        Type.FAILED,
-                        ADD,
-                        MembershipChanger.OUTCOME_UNKNOWN + "deadline",
-                        Map.of());
+        asks(1, ADD).write(1, Type.FAILED, ADD, "outcome unknown: deadline", Map.of());
 
         assertThat(joins()).extracting(Join::id).containsExactly(Optional.empty());
     }
@@ -94,7 +87,7 @@ class HistoryBuilderTest {
 
     @Test
     void dropsRequestThatEtcdRejected() {
-        asks(1, ADD).write(1, Type.FAILED, ADD, MembershipChanger.REJECTED + "no", Map.of());
+        asks(1, ADD).write(1, Type.FAILED, ADD, "etcd rejected the change: no", Map.of());
 
         assertThat(joins()).isEmpty();
     }
@@ -154,12 +147,7 @@ class HistoryBuilderTest {
     @Test
     void keepsLateRequestOfSameLockHolder() {
         asks(1, ADD)
-                .write(
-                        1,
-                        Type.FAILED,
-                        ADD,
-                        MembershipChanger.OUTCOME_UNKNOWN + "deadline",
-                        Map.of())
+                .write(1, Type.FAILED, ADD, "outcome unknown: deadline", Map.of())
                 .asks(1, new RemoveMember(new MemberId(2), "c-2"));
 
         assertThat(joins()).extracting(Join::member).containsExactly("c-4");

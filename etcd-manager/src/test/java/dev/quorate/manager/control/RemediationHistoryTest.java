@@ -2,7 +2,6 @@ package dev.quorate.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.AddLearner;
@@ -119,7 +118,7 @@ class RemediationHistoryTest {
     void countsRetriedReplacementOnce() {
         var history = bootstrapped();
         history.add(REPAIR, failed(remove(2), "an election took place"));
-        history.add(REPAIR, failed(remove(2), MembershipChanger.OUTCOME_UNKNOWN + "cut"));
+        history.add(REPAIR, failed(remove(2), "outcome unknown: cut"));
         history.add(REPAIR, done(remove(2)));
 
         assertThat(remediation(history).replacements()).hasSize(1);
@@ -143,10 +142,7 @@ class RemediationHistoryTest {
         var history = bootstrapped();
         history.add(REPAIR, done(permit(8)));
         history.add(
-                REPAIR,
-                failed(
-                        new PromoteLearner(new MemberId(8), "c-8"),
-                        MembershipChanger.OUTCOME_UNKNOWN + "cut"));
+                REPAIR, failed(new PromoteLearner(new MemberId(8), "c-8"), "outcome unknown: cut"));
         history.add(REPAIR, done(remove(8)));
         history.add(REPAIR, done(remove(9)));
 
@@ -157,8 +153,8 @@ class RemediationHistoryTest {
     void doesNotCountRejectedAddition() {
         var history = bootstrapped();
         var add = new AddLearner("h4", "c-4", "https://h4:2380");
-        history.add(REPAIR, failed(add, MembershipChanger.REJECTED + "unhealthy cluster"));
-        history.add(REPAIR, failed(add, MembershipChanger.OUTCOME_UNKNOWN + "cut"));
+        history.add(REPAIR, failed(add, "etcd rejected the change: unhealthy cluster"));
+        history.add(REPAIR, failed(add, "outcome unknown: cut"));
 
         assertThat(remediation(history).additions()).hasSize(1);
     }

@@ -238,7 +238,7 @@ class RestartPolicyTest {
     void restartsMemberOnceDiskSpaceIsAvailable() {
         var full =
                 WatchedCluster.of(HEALTHY, DEAD, HEALTHY)
-                        .exited(2, new ExitCause(false, false, "disk full: no space left"))
+                        .exited(2, ExitCause.ofFullDisk("disk full: no space left"))
                         .restarted("h2", MANY);
 
         var refusal = full.withDiagnostics(2, free(3 << 20)).refusal();

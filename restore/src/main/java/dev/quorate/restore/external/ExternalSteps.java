@@ -166,7 +166,7 @@ public final class ExternalSteps {
                     journal = writer;
                     return writer;
                 }
-                writer.close("superseded by: " + options.command(), clock.instant());
+                writer.supersede(options.command(), clock.instant());
             }
         }
         journal =

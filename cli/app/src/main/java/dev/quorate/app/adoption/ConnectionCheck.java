@@ -195,7 +195,8 @@ public final class ConnectionCheck {
             switch (e.kind()) {
                 case DENIED -> throw denied(text);
                 case UNSUPPORTED -> throw notEtcd(url, text);
-                case UNREACHABLE, UNTRUSTED, OTHER -> tls.diagnose(url, text);
+                case UNREACHABLE, UNTRUSTED, SERVER_CERTIFICATE_EXPIRED, TLS_FILES, OTHER ->
+                        tls.diagnose(url, text);
                 case DEADLINE, OUT_OF_RANGE -> {}
             }
             throw e;

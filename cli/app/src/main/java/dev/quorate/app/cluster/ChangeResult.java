@@ -1,8 +1,10 @@
 package dev.quorate.app.cluster;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 import dev.quorate.manager.control.OperationReport;
+import dev.quorate.manager.state.JournalEntry;
 
 import org.jspecify.annotations.Nullable;
 
@@ -26,14 +28,16 @@ public record ChangeResult(
             String step,
             String reason,
             @Nullable String result,
-            @JsonProperty("seconds") @Nullable Duration took) {}
+            @JsonProperty("seconds") @Nullable Duration took,
+            @JsonIgnore boolean unverified) {
+        public Step(String step, String reason, @Nullable String result, @Nullable Duration took) {
+            this(step, reason, result, took, false);
+        }
+    }
 
     /// Returns whether no step was left unverified.
     public boolean verified() {
-        return steps.stream()
-                .noneMatch(step ->
-                        String.valueOf(step.result())
-                                .startsWith(OperationReport.StepReport.UNVERIFIED));
+        return steps.stream().noneMatch(Step::unverified);
     }
 
     /// Combines two operations of one command.
@@ -50,7 +54,12 @@ public record ChangeResult(
         var steps =
                 report.steps().stream()
                         .map(step ->
-                                new Step(step.step(), step.reason(), step.result(), step.took()))
+                                new Step(
+                                        step.step().summary(),
+                                        step.reason(),
+                                        step.result(),
+                                        step.took(),
+                                        step.outcome() == JournalEntry.Outcome.UNVERIFIED))
                         .toList();
         return new ChangeResult(
                 report.operation(), report.cluster(), steps, report.result(), report.took());

@@ -70,7 +70,8 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
     /// Returns the differences that only the operator can resolve.
     ///
     /// @param later a trusted `cluster.json` that is newer than the escrow
-    List<String> warnings(Optional<ClusterManifest> later) throws IOException {
+    List<String> warnings(Optional<ClusterManifest> later)
+            throws IOException, InterruptedException {
         var warnings = new ArrayList<String>();
         if (!cluster.can(Capability.PROVISION)) {
             return warnings;
@@ -96,9 +97,8 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
         }
         var ca = SnapshotBackup.pem(cluster.pki().clientCaCertificate());
         if (later.filter(found -> !ca.equals(found.caCertificates().get("client"))).isPresent()
-                || status.members().stream()
-                        .flatMap(member -> member.problem().stream())
-                        .anyMatch(problem -> problem.contains("TLS failed"))) {
+                || cluster.observe(Cluster.PROBE_TIMEOUT).hosts().stream()
+                        .anyMatch(host -> host.probe().handshakeFailed())) {
             warnings.add(
                     "the members may use other CAs than the escrow has; if they were rotated later,"
                             + " recover a newer copy of the escrow or of the state");

@@ -56,7 +56,8 @@ import java.util.stream.Stream;
 /// Collects the metrics of one cluster. The reconcile loop pushes probes and decisions, and a
 /// scrape reads the state directory. A scrape contacts no member and no backup store.
 public final class ClusterCollector implements ReconcileListener {
-    static final List<String> KINDS = List.of("healthy", "acting", "waiting", "refused");
+    static final List<String> KINDS =
+            Stream.of(ReconcileStatus.Kind.values()).map(ReconcileStatus.Kind::text).toList();
 
     /// Without a probe, an idle cluster would notice a store outage only at its next snapshot.
     public static final Duration STORE_PROBE_INTERVAL = Duration.ofSeconds(15);
@@ -188,7 +189,7 @@ public final class ClusterCollector implements ReconcileListener {
     @Override
     public synchronized void decided(ReconcileStatus status) {
         if (decision.filter(status::sameDecision).isEmpty()) {
-            decisions.merge(status.kind(), 1L, Long::sum);
+            decisions.merge(status.kind().text(), 1L, Long::sum);
         }
         decision = Optional.of(status);
     }

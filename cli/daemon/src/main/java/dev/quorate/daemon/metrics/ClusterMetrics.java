@@ -173,7 +173,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                             "quorate_reconcile_decision",
                             "1 for the daemon's current decision (`healthy`, `acting`, `waiting`,"
                                     + " `refused`), 0 for the others",
-                            kind.equals(status.kind()));
+                            kind.equals(status.kind().text()));
         }
         series.gauge(
                 "quorate_reconcile_decision_timestamp_seconds",

@@ -29,6 +29,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -41,6 +42,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -148,7 +150,12 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
             var at = how.startsWith("refused") ? NOW.plusSeconds(60) : NOW;
             var id = Journal.id(new Intent.Repair(), at);
             var writer = journal.begin(id, new Intent.Repair(), "daemon", "heal", 1, at);
-            writer.close(how, at.plusSeconds(4));
+            writer.end(
+                    how.startsWith("refused")
+                            ? JournalEntry.Outcome.REFUSED
+                            : JournalEntry.Outcome.DONE,
+                    how,
+                    at.plusSeconds(4));
         }
         return journal.operations();
     }
@@ -239,7 +246,13 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
     }
 
     static ReconcileStatus decision(String kind, String code) {
-        return ReconcileStatus.of(kind, code, "why", Remedy.NONE, NOW, Optional.empty());
+        return ReconcileStatus.of(
+                ReconcileStatus.Kind.valueOf(kind.toUpperCase(Locale.ROOT)),
+                code,
+                "why",
+                Remedy.NONE,
+                NOW,
+                Optional.empty());
     }
 
     static ArchiverStatus archive() {

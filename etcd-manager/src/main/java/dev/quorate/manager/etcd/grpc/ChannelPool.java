@@ -42,7 +42,7 @@ final class ChannelPool implements AutoCloseable {
     /// replaced, because gRPC would keep returning the old error while it reconnects, and the
     /// certificate may have been renewed.
     ///
-    /// @throws EtcdException of kind `UNTRUSTED` if the TLS files cannot be used
+    /// @throws EtcdException of kind `TLS_FILES` if the TLS files cannot be used
     synchronized Connection to(Endpoint endpoint) throws EtcdException {
         if (closed) {
             throw new IllegalStateException("the connections to etcd are closed");

@@ -116,7 +116,7 @@ public record ClientCredentials(
                 EtcdException.Kind.UNTRUSTED, "%s: TLS failed: %s".formatted(endpoint, refusal));
     }
 
-    /// @throws EtcdException of kind `UNTRUSTED` if a file cannot be used
+    /// @throws EtcdException of kind `TLS_FILES` if a file cannot be used
     SslContext context() throws EtcdException {
         try {
             var builder = Http2Tls.configure(SslContextBuilder.forClient());
@@ -131,7 +131,7 @@ public record ClientCredentials(
             return builder.build();
         } catch (IOException | OperatorException e) {
             throw new EtcdException(
-                    EtcdException.Kind.UNTRUSTED,
+                    EtcdException.Kind.TLS_FILES,
                     "cannot use the TLS files: " + GrpcFailures.reason(e),
                     e);
         }

@@ -105,7 +105,7 @@ final class GrpcFailures {
             return EtcdException.Kind.DEADLINE;
         }
         return causes.stream().anyMatch(GrpcFailures::isTlsRejection)
-                ? EtcdException.Kind.UNTRUSTED
+                ? tlsKind(status)
                 : EtcdException.Kind.UNREACHABLE;
     }
 
@@ -144,7 +144,8 @@ final class GrpcFailures {
                                     .formatted(where, call, Text.duration(deadline))
                             : "%s: %s: %s".formatted(where, call, errorText(status));
             case UNREACHABLE -> "cannot reach %s: %s".formatted(where, errorText(status));
-            case UNTRUSTED -> "%s: %s".formatted(where, tlsFailure(status));
+            case UNTRUSTED, SERVER_CERTIFICATE_EXPIRED, TLS_FILES ->
+                    "%s: %s".formatted(where, tlsFailure(status));
             case DENIED, OUT_OF_RANGE, OTHER ->
                     "%s: %s: %s".formatted(where, call, errorText(status));
             case UNSUPPORTED ->
@@ -156,15 +157,26 @@ final class GrpcFailures {
     private static String tlsFailure(Status status) {
         var text = errorText(status);
         if (causes(status).anyMatch(CertificateExpiredException.class::isInstance)) {
-            return "%s has expired (%s)".formatted(EtcdException.INVALID_CERTIFICATE, text);
+            return "TLS failed: the server certificate has expired (%s)".formatted(text);
         }
         return causes(status).anyMatch(CertificateNotYetValidException.class::isInstance)
-                ? "%s is not yet valid (%s)".formatted(EtcdException.INVALID_CERTIFICATE, text)
+                ? "TLS failed: the server certificate is not yet valid (%s)".formatted(text)
                 : "TLS failed: " + text;
     }
 
     private static Stream<Throwable> causes(Status status) {
         return Stream.iterate(status.getCause(), cause -> cause != null, Throwable::getCause)
                 .limit(CAUSES_MAX);
+    }
+
+    private static EtcdException.Kind tlsKind(Status status) {
+        boolean expired =
+                causes(status)
+                        .anyMatch(cause ->
+                                cause instanceof CertificateExpiredException
+                                        || cause instanceof CertificateNotYetValidException);
+        return expired
+                ? EtcdException.Kind.SERVER_CERTIFICATE_EXPIRED
+                : EtcdException.Kind.UNTRUSTED;
     }
 }

@@ -73,7 +73,7 @@ public final class KeyValueClient implements AutoCloseable {
 
     /// @param endpoints at least one, all of the same cluster
     /// @param deadline for each call, including retries
-    /// @throws EtcdException of kind `UNTRUSTED` if the TLS files cannot be used
+    /// @throws EtcdException of kind `TLS_FILES` if the TLS files cannot be used
     public static KeyValueClient of(
             List<Endpoint> endpoints, ClientCredentials credentials, Duration deadline)
             throws EtcdException {

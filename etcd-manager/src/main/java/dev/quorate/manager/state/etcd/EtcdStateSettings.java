@@ -111,9 +111,7 @@ public record EtcdStateSettings(
     /// @param opened whether an earlier call has succeeded, which rules out wrong settings
     OperatorException failure(EtcdException cause, boolean opened) {
         var problem = "cannot use the state at %s (%s): %s".formatted(url, URL, cause.getMessage());
-        if (!opened
-                && (cause.kind() == EtcdException.Kind.UNTRUSTED
-                        || cause.kind() == EtcdException.Kind.DENIED)) {
+        if (!opened && (cause.kind().concernsTls() || cause.kind() == EtcdException.Kind.DENIED)) {
             return invalid(
                     problem,
                     Remedy.check(

@@ -27,7 +27,7 @@ class ClientCredentialsTest {
         assertThatThrownBy(tls::context)
                 .isInstanceOfSatisfying(
                         EtcdException.class,
-                        e -> assertThat(e.kind()).isEqualTo(EtcdException.Kind.UNTRUSTED))
+                        e -> assertThat(e.kind()).isEqualTo(EtcdException.Kind.TLS_FILES))
                 .hasMessageContaining("%s is missing".formatted(directory.resolve("ca.pem")));
     }
 

@@ -64,7 +64,7 @@ class GrpcFailuresTest {
 
         var problem = of(handshake);
 
-        assertThat(problem.kind()).isEqualTo(Kind.UNTRUSTED);
+        assertThat(problem.kind()).isEqualTo(Kind.SERVER_CERTIFICATE_EXPIRED);
         assertThat(problem)
                 .hasMessage(
                         "10.0.0.1:2379: TLS failed: the server certificate has expired (NotAfter:"

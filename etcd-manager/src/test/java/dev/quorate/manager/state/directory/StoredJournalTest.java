@@ -6,6 +6,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.file.FileStateStore;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -143,5 +144,15 @@ class StoredJournalTest {
 
         assertThat(journal.stamp()).isNotEqualTo(stamp);
         assertThat(journal.operations()).extracting(Operation::closed).containsExactly(true, true);
+    }
+
+    @Test
+    void outcomeDoesNotDependOnTheWording() throws IOException {
+        begin("1-heal").end(JournalEntry.Outcome.REFUSED, "any wording", AT);
+        begin("2-heal").close("failed: this is only a text", AT);
+
+        assertThat(journal.operations())
+                .extracting(operation -> operation.outcome().orElseThrow())
+                .containsExactly(JournalEntry.Outcome.REFUSED, JournalEntry.Outcome.DONE);
     }
 }

@@ -10,12 +10,11 @@ import java.util.stream.Stream;
 
 /// A decision of the daemon about one cluster.
 ///
-/// @param kind `healthy`, `acting`, `waiting` or `refused`
 /// @param code the error code of a refusal
 /// @param until when a wait ends
 /// @param others further refusals and waits that are in effect at the same time
 public record DaemonDecision(
-        String kind,
+        ReconcileStatus.Kind kind,
         Optional<String> code,
         String reason,
         Optional<Remedy> remedy,
@@ -39,11 +38,11 @@ public record DaemonDecision(
     }
 
     public boolean healthy() {
-        return kind.equals("healthy");
+        return kind == ReconcileStatus.Kind.HEALTHY;
     }
 
     /// Returns the kind and the code, such as `refused QUORUM_LOST`.
     public String label() {
-        return kind + code.map(text -> " " + text).orElse("");
+        return kind.text() + code.map(text -> " " + text).orElse("");
     }
 }

@@ -10,7 +10,6 @@ import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -46,9 +45,7 @@ final class CertificateRules {
         boolean rejected =
                 facts.view().hosts().stream()
                         .filter(host -> host.owned() && host.running())
-                        .anyMatch(host ->
-                                host.probe() instanceof NoResponse(var reason, var _)
-                                        && reason.contains("TLS failed"));
+                        .anyMatch(host -> host.probe().handshakeFailed());
         if (!rejected || !facts.view().answers().isEmpty()) {
             return Optional.empty();
         }

@@ -109,7 +109,7 @@ final class MemberRemedies {
     }
 
     private static Remedy accessRemedy(ClusterSpec spec, ProbeResult.NoResponse refusal) {
-        var tls = refusal.kind() == EtcdException.Kind.UNTRUSTED;
+        var tls = refusal.kind().concernsTls();
         if (spec.can(Capability.ISSUE_CERTIFICATES)) {
             return tls
                     ? Subcommand.CERTS_STATUS

@@ -10,7 +10,6 @@ import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.EndpointView;
-import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
@@ -110,7 +109,7 @@ final class RedundancyRules {
         var conditions = new ArrayList<Condition>();
         for (EndpointView endpoint : facts.view().endpoints()) {
             if (endpoint.probe() instanceof NoResponse(var reason, var _)
-                    && reason.endsWith(ExternalObserver.SUPERSEDED)) {
+                    && endpoint.superseded()) {
                 String host = endpoint.url().getHost();
                 String stop = facts.spec().requireExternal().stopCommand();
                 conditions.add(
