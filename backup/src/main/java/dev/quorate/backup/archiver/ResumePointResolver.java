@@ -301,10 +301,14 @@ final class ResumePointResolver {
         // A snapshot in between does not cover all missing revisions.
         long archived = last > 0 ? last : recovery.lastWithheldRevision(lineage);
         var pending = pendingSnapshot(lineage);
-        long lastRestorable =
-                pending.isPresent()
-                        ? pending.get().kept()
-                        : archived > 0 ? archived : newest.map(Manifest::revision).orElse(0L);
+        long lastRestorable;
+        if (pending.isPresent()) {
+            lastRestorable = pending.get().kept();
+        } else if (archived > 0) {
+            lastRestorable = archived;
+        } else {
+            lastRestorable = newest.map(Manifest::revision).orElse(0L);
+        }
         recordGap(lineage, lastRestorable, base, reason.isEmpty() ? NOT_ARCHIVED : reason);
         return startAt(base);
     }

@@ -117,7 +117,7 @@ public final class CatalogReader {
                 case Read.NoManifest(var folder) ->
                         Stream.of(RepositoryLayout.DATA, RepositoryLayout.ENCRYPTED_DATA)
                                 .flatMap(name -> Stream.ofNullable(folder.parts().get(name)))
-                                .filter(_ -> orphans.size() < LISTED_MAX)
+                                .limit(Math.max(0, LISTED_MAX - orphans.size()))
                                 .forEach(data ->
                                         orphans.add(
                                                 new Orphan(

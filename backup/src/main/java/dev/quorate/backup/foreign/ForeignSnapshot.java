@@ -114,12 +114,14 @@ public record ForeignSnapshot(
                 Remedy.check(
                         "use the output of etcdctl snapshot save or a copy of member/snap/db, as it"
                                 + " is or in a gzip, zstd, zip or tar file");
-        var place =
-                finding.kind() == Kind.PACKAGING_INVALID
-                        ? "at or before byte %d"
-                        : database.equals(file)
-                                ? "at byte %d"
-                                : "at byte %d of the unpacked snapshot";
+        String place;
+        if (finding.kind() == Kind.PACKAGING_INVALID) {
+            place = "at or before byte %d";
+        } else if (database.equals(file)) {
+            place = "at byte %d";
+        } else {
+            place = "at byte %d of the unpacked snapshot";
+        }
         return switch (category) {
             case FOREIGN ->
                     ErrorCode.NOT_A_SNAPSHOT.error(

@@ -292,7 +292,14 @@ public record KeyHistory(
 
         private KeyEvent change(
                 boolean deletion, long revision, long sub, KeyValue pair, RevisionRange range) {
-            var kind = deletion ? Kind.DELETED : pair.version() == 1 ? Kind.CREATED : Kind.CHANGED;
+            Kind kind;
+            if (deletion) {
+                kind = Kind.DELETED;
+            } else if (pair.version() == 1) {
+                kind = Kind.CREATED;
+            } else {
+                kind = Kind.CHANGED;
+            }
             return new KeyEvent(
                     range.lineage(),
                     revision,

@@ -106,9 +106,10 @@ public final class BackupRepository {
             throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         var name = "index-%08x".formatted(address.identity().hashCode());
-        var file =
-                Optional.of(cluster.state().directory().resolve("records").resolve(name))
-                        .filter(_ -> cluster.state().writable() && address.time().isEmpty());
+        Optional<Path> file = Optional.empty();
+        if (cluster.state().writable() && address.time().isEmpty()) {
+            file = Optional.of(cluster.state().directory().resolve("records").resolve(name));
+        }
         var layout = new RepositoryLayout(cluster.name());
         var index = new RecordIndex(store, layout, Optional.of(key), file);
         boolean usedBefore =

@@ -89,14 +89,9 @@ public record CurrentLineage(
                         .flatMap(Optional::stream)
                         .filter(end -> !expected && end.lostAt(revision))
                         .findFirst();
+        Optional<String> previous = expected ? Optional.empty() : before;
         var current =
-                new CurrentLineage(
-                        FORMAT,
-                        lineage.text(),
-                        now,
-                        before.filter(_ -> !expected),
-                        lost,
-                        Optional.empty());
+                new CurrentLineage(FORMAT, lineage.text(), now, previous, lost, Optional.empty());
         if (current.change().isPresent()) {
             state.append(ClusterEvent.of(now, "lineage", current.change().get(), user));
         }

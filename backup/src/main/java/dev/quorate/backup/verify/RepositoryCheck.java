@@ -84,6 +84,10 @@ public final class RepositoryCheck {
                             .flatMap(latest -> BackupId.parse(latest.id()))
                             .filter(last -> !watermark.backup().equals(Optional.of(last)))
                             .isPresent();
+            Optional<StoredClusterState> writer = Optional.empty();
+            if (watermark.backup().isPresent() && !elsewhere) {
+                writer = Optional.of(state);
+            }
             return new LocalState(
                     watermark,
                     state.writable()
@@ -92,7 +96,7 @@ public final class RepositoryCheck {
                                             .resolve("records")
                                             .resolve("verified-segment"))
                             : Optional.empty(),
-                    watermark.backup().filter(_ -> !elsewhere).map(_ -> state),
+                    writer,
                     ChainKeys.known(state),
                     PendingBaseSnapshot.due(state));
         }
@@ -300,9 +304,10 @@ public final class RepositoryCheck {
 
     /// Applies only to the store of the last backup, because another store may have an intact copy.
     private Optional<Path> corruptListFile() {
-        return local.cursorFile()
-                .filter(_ -> local.watermark().backup().isPresent())
-                .map(cursorFile -> cursorFile.resolveSibling("corrupt-segments"));
+        if (local.watermark().backup().isEmpty()) {
+            return Optional.empty();
+        }
+        return local.cursorFile().map(cursorFile -> cursorFile.resolveSibling("corrupt-segments"));
     }
 
     private void saveCursor(List<Entry> entries, int percent) throws IOException {

@@ -39,12 +39,11 @@ public record HostInspection(
             var identity = facts.get().identity();
             var unexplained =
                     identity.isEmpty() && !(facts.get().process() instanceof MemberProcess.None);
-            return new HostInspection(
-                    host,
-                    identity,
-                    Optional.of("etcd is running there without an identity record")
-                            .filter(_ -> unexplained),
-                    false);
+            Optional<String> doubt = Optional.empty();
+            if (unexplained) {
+                doubt = Optional.of("etcd is running there without an identity record");
+            }
+            return new HostInspection(host, identity, doubt, false);
         } catch (IOException | OperatorException | InterruptedException failed) {
             return new HostInspection(
                     host,

@@ -119,7 +119,10 @@ final class ArchiveLoop implements Runnable {
 
     private void archive(Cluster cluster, FlushSettings flush, List<StateStamp> stamp)
             throws IOException, InterruptedException {
-        var previous = ArchiverHeartbeat.read(state).filter(_ -> !suspended);
+        Optional<ArchiverHeartbeat> previous = Optional.empty();
+        if (!suspended) {
+            previous = ArchiverHeartbeat.read(state);
+        }
         suspended = false;
         idleInterval = Collections.min(List.of(IDLE_HEARTBEAT_INTERVAL, flush.flushEvery()));
         try (var session = archiving.open(cluster, flush, listener)) {

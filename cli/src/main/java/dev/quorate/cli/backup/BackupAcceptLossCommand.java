@@ -67,10 +67,14 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                 terminal.confirm(confirm, "Stop reporting this loss");
                 service.acceptLoss(inventory, lineage);
             }
-            var text =
-                    accept
-                            ? "The loss is accepted."
-                            : found ? "Nothing was changed." : "Nothing is missing.";
+            String text;
+            if (accept) {
+                text = "The loss is accepted.";
+            } else if (found) {
+                text = "Nothing was changed.";
+            } else {
+                text = "Nothing is missing.";
+            }
             terminal.print(
                     new Result(confirm.dryRun, loss, history, mismatches),
                     output.format,

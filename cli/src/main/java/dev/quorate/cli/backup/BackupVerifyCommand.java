@@ -100,10 +100,10 @@ public final class BackupVerifyCommand extends RepositoryCommand {
         try (var scope = openForReading().withIdentities(identity.identities())) {
             var service = services().verification(scope);
             var requested = VerificationLevel.valueOf(level.name());
+            var percent = share == null ? ALL_PERCENT : share;
             var result =
                     all || share != null
-                            ? service.verifyRepository(
-                                    share == null ? ALL_PERCENT : share, requested, terminal())
+                            ? service.verifyRepository(percent, requested, terminal())
                             : service.verifyBackup(id, requested, terminal());
             terminal()
                     .print(
@@ -135,11 +135,12 @@ public final class BackupVerifyCommand extends RepositoryCommand {
         var table = new Table("ID", "REVISION", "LEVEL", "RESULT");
         for (var verdict : report.verdicts()) {
             var failure = verdict.level().verified() ? "MISMATCH" : "CORRUPT";
+            String success = verified ? "ok" : "unverified";
             table.row(
                     verdict.backup().id().toString(),
                     Long.toString(verdict.backup().manifest().revision()),
                     verdict.level().text(),
-                    !verdict.ok() ? failure : verified ? "ok" : "unverified");
+                    verdict.ok() ? success : failure);
         }
         terminal.data(table, "No backups were checked.");
         if (all || share != null) {

@@ -88,12 +88,14 @@ public final class CertsStatusCommand extends BaseCommand {
             var kind = item.status().kind().name().toLowerCase(Locale.ROOT);
             var served = item.served().map(this::served).orElse("");
             if (item.status() instanceof Usable usable) {
-                var remaining =
-                        CertificateInfo.expired(usable)
-                                ? "expired"
-                                : usable.invalid().isPresent()
-                                        ? "not yet valid"
-                                        : Text.age(usable.remaining());
+                String remaining;
+                if (CertificateInfo.expired(usable)) {
+                    remaining = "expired";
+                } else if (usable.invalid().isPresent()) {
+                    remaining = "not yet valid";
+                } else {
+                    remaining = Text.age(usable.remaining());
+                }
                 table.row(
                         kind,
                         usable.owner(),

@@ -234,8 +234,10 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
 
     /// Announces the next run only if a daemon is there to start it.
     private static String nextRun(BackupStatus recovery, JobType type) {
+        if (!recovery.daemonRunning()) {
+            return "";
+        }
         return recovery.nextRun(type)
-                .filter(_ -> recovery.daemonRunning())
                 .map(next -> ", next in " + Text.age(Duration.between(recovery.now(), next)))
                 .orElse("");
     }

@@ -75,10 +75,11 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
         }
 
         try {
-            services.clusters()
-                    .openedState()
-                    .filter(_ -> changesState())
-                    .ifPresent(state -> services().escrows(state).updateAll(terminal()));
+            if (changesState()) {
+                services.clusters()
+                        .openedState()
+                        .ifPresent(state -> services().escrows(state).updateAll(terminal()));
+            }
         } finally {
             services.clusters().close();
         }

@@ -64,14 +64,18 @@ public final class KubeListCommand extends ObjectCommand {
                             var table =
                                     new Table("NAMESPACE", "NAME", "REVISION", "CREATED", "NOTE");
                             for (var item : report.items()) {
+                                String remark = "";
+                                if (item.kind().isEmpty()) {
+                                    remark = "unreadable";
+                                } else if (item.terminating()) {
+                                    remark = "terminating";
+                                }
                                 table.row(
                                         item.key().namespace(),
                                         item.key().qualifiedResource() + "/" + item.key().name(),
                                         Long.toString(item.revision()),
                                         item.created().orElse(""),
-                                        item.kind().isEmpty()
-                                                ? "unreadable"
-                                                : item.terminating() ? "terminating" : "");
+                                        remark);
                             }
                             terminal().data(table, "No objects found.");
                         });

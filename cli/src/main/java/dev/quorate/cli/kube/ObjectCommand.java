@@ -86,13 +86,12 @@ abstract class ObjectCommand extends BaseCommand {
     final ObjectService service(@Nullable String objects, ObjectPresenter presenter)
             throws IOException {
         var file = spec.commandLine().getParseResult().matchedOption("--from-file");
+        List<String> named = cluster.name == null ? List.of() : List.of("-c", cluster.name);
         var source =
                 file != null
                         ? List.of("--from-file", file.stringValues().getFirst())
                         : Stream.of(
-                                        cluster.name == null
-                                                ? List.<String>of()
-                                                : List.of("-c", cluster.name),
+                                        named,
                                         store.arguments(),
                                         trust.arguments(),
                                         history.arguments(),

@@ -122,9 +122,10 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
             }
             var result = service.run(cluster, plan, change.timeouts(), caller(), terminal);
             terminal.print(result, output.format, this::print);
-            return result.lostWrites() > 0
-                    ? Failure.MISMATCH.exitCode()
-                    : result.passed() ? ExitCode.DONE : ExitCode.WARNINGS;
+            if (result.lostWrites() > 0) {
+                return Failure.MISMATCH.exitCode();
+            }
+            return result.passed() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
 

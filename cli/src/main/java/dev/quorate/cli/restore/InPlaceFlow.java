@@ -184,24 +184,7 @@ final class InPlaceFlow {
                                                 "; it was unavailable for " + Text.duration(outage))
                                         .orElse("")));
         terminal.note(field("Revision", "bumped to " + result.servedRevision()));
-        terminal.note(
-                result.matchesSource()
-                        ? field(
-                                "Verified",
-                                "%s the source (%s)"
-                                        .formatted(
-                                                result.verifiedMembers() == result.members()
-                                                        ? "every member matches"
-                                                        : "%d/%d members responded and match"
-                                                                .formatted(
-                                                                        result.verifiedMembers(),
-                                                                        result.members()),
-                                                Text.count(result.keys().orElseThrow(), "key")))
-                        : result.keys().isEmpty()
-                                ? "warning: the members were not compared with the source"
-                                : "warning: the members match each other, but cannot be compared"
-                                        + " with the source: the cluster was compacted after the"
-                                        + " restore");
+        terminal.note(verification(result));
         var undo =
                 Subcommand.RESTORE_UNDO
                         .on(result.cluster())
@@ -211,5 +194,26 @@ final class InPlaceFlow {
                 remaining
                         .then(Subcommand.CLUSTER_STATUS.on(result.cluster()))
                         .then(recovery ? Remedy.NONE : undo));
+    }
+
+    private static String verification(InPlaceResult result) {
+        if (result.keys().isEmpty()) {
+            return "warning: the members were not compared with the source";
+        }
+        if (!result.matchesSource()) {
+            return "warning: the members match each other, but cannot be compared"
+                    + " with the source: the cluster was compacted after the"
+                    + " restore";
+        }
+        return field(
+                "Verified",
+                "%s the source (%s)"
+                        .formatted(
+                                result.verifiedMembers() == result.members()
+                                        ? "every member matches"
+                                        : "%d/%d members responded and match"
+                                                .formatted(
+                                                        result.verifiedMembers(), result.members()),
+                                Text.count(result.keys().orElseThrow(), "key")));
     }
 }

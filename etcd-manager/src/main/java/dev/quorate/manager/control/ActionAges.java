@@ -100,6 +100,9 @@ final class ActionAges {
 
     private static long age(Instant at, Instant now) {
         var age = Duration.between(at, now);
-        return age.isNegative() ? 0 : age.compareTo(OLD) > 0 ? OLD.toNanos() : age.toNanos();
+        if (age.isNegative()) {
+            return 0;
+        }
+        return age.compareTo(OLD) > 0 ? OLD.toNanos() : age.toNanos();
     }
 }

@@ -370,7 +370,8 @@ public record ClusterContext(
         lock.check();
         var journal = state.journal();
         var unfinished = journal.open();
-        var members = spec.desiredMembers().filter(_ -> request.intent().setsVoterCount());
+        Optional<Integer> members =
+                request.intent().setsVoterCount() ? spec.desiredMembers() : Optional.empty();
         var resumed =
                 unfinished
                         .filter(operation -> operation.intent().equals(request.intent()))

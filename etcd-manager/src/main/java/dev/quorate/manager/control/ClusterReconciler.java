@@ -243,11 +243,12 @@ public final class ClusterReconciler implements ClusterMonitor {
     /// Returns the [FailureBackoff] key of the next attempt.
     private static Optional<String> backoffKey(Decision decision, Optional<Operation> resumed) {
         var adopted = resumed.filter(operation -> !InterruptedOperations.own(operation));
-        return adopted.isPresent()
-                ? adopted.map(Operation::id)
-                : decision instanceof Proceed proceed
-                        ? Optional.of(proceed.step().summary())
-                        : Optional.empty();
+        if (adopted.isPresent()) {
+            return adopted.map(Operation::id);
+        }
+        return decision instanceof Proceed proceed
+                ? Optional.of(proceed.step().summary())
+                : Optional.empty();
     }
 
     private Optional<OperatorException> activeBackoff(String backoffKey) {
@@ -494,7 +495,11 @@ public final class ClusterReconciler implements ClusterMonitor {
     private void record(Decision decision) throws IOException {
         var now = clock.instant();
         var lost = decision instanceof Refuse refuse && refuse.code() == ErrorCode.QUORUM_LOST;
-        recoveryPoint = !lost ? "" : recoveryPoint.isEmpty() ? recoveryPoint() : recoveryPoint;
+        if (!lost) {
+            recoveryPoint = "";
+        } else if (recoveryPoint.isEmpty()) {
+            recoveryPoint = recoveryPoint();
+        }
         switch (decision) {
             case Converged(var reason) -> events.healthy(reason, now);
             case Wait(var reason, var deadline, var idle) when idle ->

@@ -323,7 +323,8 @@ public final class ClusterRegistry {
             throws IOException {
         try (var _ = managerState.lock()) {
             requireAdoptable(spec);
-            var before = adoptedBefore(spec.name()).filter(_ -> replaced.isEmpty());
+            Optional<ClusterRecord> before =
+                    replaced.isEmpty() ? adoptedBefore(spec.name()) : Optional.empty();
             var known = managerState.cluster(spec.name());
             if (known.isPresent() && before.isEmpty()) {
                 managerState.retire(spec.name(), known.get().record().uid());

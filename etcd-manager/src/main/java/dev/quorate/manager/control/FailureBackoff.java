@@ -66,14 +66,12 @@ final class FailureBackoff {
                         && !failed.get().is(JournalEntry.Outcome.REJECTED);
         var conditionKinds = conditionKinds(conditions);
         var before = last;
+        Duration longest = unanswered ? UNANSWERED_MAX : REFUSED_MAX;
         var pause =
                 before != null
                                 && before.aims().contains(step)
                                 && before.conditionKinds().equals(conditionKinds)
-                        ? Backoff.doubled(
-                                before.until().timeout(),
-                                1,
-                                unanswered ? UNANSWERED_MAX : REFUSED_MAX)
+                        ? Backoff.doubled(before.until().timeout(), 1, longest)
                         : PAUSE_FIRST;
         last =
                 new Last(

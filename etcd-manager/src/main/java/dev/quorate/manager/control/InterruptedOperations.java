@@ -55,7 +55,7 @@ final class InterruptedOperations {
         if (abandoned(open.get())) {
             return open.filter(hopeless.negate());
         }
-        pending = open.filter(_ -> leftSince != null);
+        pending = leftSince == null ? Optional.empty() : open;
         return Optional.empty();
     }
 

@@ -76,10 +76,15 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
         var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
         var steps =
                 intent instanceof Intent.Start ? preview.steps() : preview.steps().subList(0, 0);
+        boolean needsNoTls =
+                intent instanceof Intent.Stop
+                        || intent instanceof Intent.Destroy
+                        || (intent instanceof Intent.RotateCa rotate && rotate.outage());
+        if (needsNoTls) {
+            return preview;
+        }
         return CertificateValidity.check(
                         wanted, CertificateValidity.read(wanted, pki, now), view, now)
-                .filter(_ -> !(intent instanceof Intent.Stop || intent instanceof Intent.Destroy))
-                .filter(_ -> !(intent instanceof Intent.RotateCa rotate && rotate.outage()))
                 .map(refusal -> new PlanPreview(steps, refusal))
                 .orElse(preview);
     }

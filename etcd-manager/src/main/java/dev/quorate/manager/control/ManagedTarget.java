@@ -179,16 +179,18 @@ public final class ManagedTarget implements DataTarget {
                 owner.stage() == DataOwner.Stage.MISPLACED
                         || host.exitCause().filter(HostView.ExitCause::corrupt).isPresent();
         var serving = host.answered().filter(Answered::linearizable).isPresent();
+        Data data = Data.MISSING;
+        if (host.data() == HostView.Data.PRESENT) {
+            data = corrupt ? Data.CORRUPT : Data.INTACT;
+        }
         return new Copy(
                 host.name(),
                 owner.member(),
                 owner.id(),
                 owner.incarnation(),
                 stage(owner.recorded()),
-                host.data() != HostView.Data.PRESENT
-                        ? Data.MISSING
-                        : corrupt ? Data.CORRUPT : Data.INTACT,
-                serving ? Activity.SERVING : host.running() ? Activity.RUNNING : Activity.STOPPED,
+                data,
+                Activity.of(serving, host.running()),
                 Optional.empty());
     }
 

@@ -131,12 +131,10 @@ public final class FailureClassifier {
                 .findFirst()
                 .or(() -> {
                     var unknown = UNKNOWN.firstOf(byScope);
-                    return unknown.isEmpty()
-                            ? unknown
-                            : REPAIRED.firstOf(byScope)
-                                    .filter(_ ->
-                                            lines.stream().noneMatch(FailureClassifier::serves))
-                                    .or(() -> unknown);
+                    if (unknown.isEmpty() || lines.stream().anyMatch(FailureClassifier::serves)) {
+                        return unknown;
+                    }
+                    return REPAIRED.firstOf(byScope).or(() -> unknown);
                 })
                 .orElse(MemberFailure.NONE);
     }

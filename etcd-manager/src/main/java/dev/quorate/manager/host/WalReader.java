@@ -120,9 +120,10 @@ public final class WalReader {
 
     private static long after(long last, ByteBuffer record) {
         var type = type(record);
-        return type == ENTRY
-                ? number(record, 3, last)
-                : type == SNAPSHOT ? Math.max(last, number(record, 1, last)) : last;
+        if (type == ENTRY) {
+            return number(record, 3, last);
+        }
+        return type == SNAPSHOT ? Math.max(last, number(record, 1, last)) : last;
     }
 
     /// Returns the record's type, or 0 if unknown, and advances the buffer to its data.

@@ -60,6 +60,9 @@ final class Drift {
     }
 
     private static int dashes(String argument) {
-        return argument.startsWith("--") ? 2 : argument.startsWith("-") ? 1 : 0;
+        if (argument.startsWith("--")) {
+            return 2;
+        }
+        return argument.startsWith("-") ? 1 : 0;
     }
 }

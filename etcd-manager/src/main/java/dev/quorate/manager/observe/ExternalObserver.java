@@ -162,14 +162,17 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
     private static KnownMembers.Member known(MemberView seen, KnownMembers known) {
         var member = seen.member();
         var before = known.member(member.id());
+        Optional<String> endpoint = Optional.empty();
+        if (seen.answered().isPresent()) {
+            endpoint = seen.external().map(at -> at.url().toString());
+        } else if (seen.state() != State.UNKNOWN) {
+            endpoint = before.flatMap(KnownMembers.Member::endpoint);
+        }
         return new KnownMembers.Member(
                 member.id().toString(),
                 member.name(),
                 member.peerUrls(),
-                seen.answered().isPresent()
-                        ? seen.external().map(at -> at.url().toString())
-                        : before.flatMap(KnownMembers.Member::endpoint)
-                                .filter(_ -> seen.state() != State.UNKNOWN),
+                endpoint,
                 seen.answered()
                         .map(Answered::version)
                         .or(() -> before.flatMap(KnownMembers.Member::version)));
@@ -323,11 +326,15 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                 Stream.concat(earlier.stream(), advertised(member))
                         .flatMap(url -> endpoints.stream().filter(at -> at.url().equals(url)))
                         .findFirst();
-        var state =
-                earlier.isPresent()
-                                || tried.filter(at -> reachesPods(at.url(), endpoints)).isPresent()
-                        ? State.UNRESPONSIVE
-                        : member.name().isEmpty() ? State.UNSTARTED : State.UNKNOWN;
+        State state;
+        if (earlier.isPresent()
+                || tried.filter(at -> reachesPods(at.url(), endpoints)).isPresent()) {
+            state = State.UNRESPONSIVE;
+        } else if (member.name().isEmpty()) {
+            state = State.UNSTARTED;
+        } else {
+            state = State.UNKNOWN;
+        }
         return new MemberView(member, Optional.empty(), state, tried);
     }
 

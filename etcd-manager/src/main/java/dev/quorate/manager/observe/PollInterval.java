@@ -35,9 +35,10 @@ public record PollInterval(Duration responseTime) {
 
     public Duration deadline() {
         var wanted = responseTime.multipliedBy(4);
-        return wanted.compareTo(DEADLINE_MIN) < 0
-                ? DEADLINE_MIN
-                : wanted.compareTo(DEADLINE_MAX) > 0 ? DEADLINE_MAX : wanted;
+        if (wanted.compareTo(DEADLINE_MIN) < 0) {
+            return DEADLINE_MIN;
+        }
+        return wanted.compareTo(DEADLINE_MAX) > 0 ? DEADLINE_MAX : wanted;
     }
 
     /// @param healthy whether the cluster is healthy

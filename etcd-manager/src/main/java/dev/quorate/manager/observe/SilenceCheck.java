@@ -52,10 +52,10 @@ final class SilenceCheck {
         var doubts =
                 fanOut.map(witnesses, witness -> doubt(witness.spec(), silent.spec())).stream()
                         .flatMap(Optional::stream)
-                        .findFirst()
-                        .or(() ->
-                                Optional.of("no healthy member can confirm that the host is down")
-                                        .filter(_ -> witnesses.isEmpty()));
+                        .findFirst();
+        if (witnesses.isEmpty()) {
+            doubts = Optional.of("no healthy member can confirm that the host is down");
+        }
         return doubts.map(why ->
                         HostViews.uninspected(
                                 silent.spec(),
@@ -83,7 +83,9 @@ final class SilenceCheck {
         var age =
                 Duration.between(confirmed.getOrDefault(pair, Instant.EPOCH), clock.instant())
                         .abs();
-        return Optional.of("host %s cannot confirm that it is down".formatted(witness.name()))
-                .filter(_ -> age.compareTo(WITNESS_AGE_MAX) > 0);
+        if (age.compareTo(WITNESS_AGE_MAX) <= 0) {
+            return Optional.empty();
+        }
+        return Optional.of("host %s cannot confirm that it is down".formatted(witness.name()));
     }
 }

@@ -44,18 +44,21 @@ record DegradedConditions(PlanContext context) {
                             : Optional.empty();
             case LOST -> recordMissing(seen) ? Optional.of(notMounted(seen)) : Optional.empty();
             case UNSTARTED -> Optional.of(unstarted(seen));
-            case HEALTHY ->
-                    seen.host()
-                            .flatMap(host ->
-                                    inspectionFailed(host)
-                                            ? Optional.of(inspectionFailed(seen, host))
-                                            : unrecorded(seen, host)
-                                                    ? Optional.of(unrecorded(seen))
-                                                    : Optional.empty());
+            case HEALTHY -> seen.host().flatMap(host -> ofHealthy(seen, host));
             case CRASHED ->
                     seen.host().filter(context::livesElsewhere).map(host -> copied(seen, host));
             case LEARNING, CORRUPT -> Optional.empty();
         };
+    }
+
+    private Optional<Decision> ofHealthy(MemberView seen, HostView host) {
+        if (inspectionFailed(host)) {
+            return Optional.of(inspectionFailed(seen, host));
+        }
+        if (unrecorded(seen, host)) {
+            return Optional.of(unrecorded(seen));
+        }
+        return Optional.empty();
     }
 
     /// Reports a member that systemd keeps restarting. Once systemd gives up, [RestartPolicy] takes

@@ -277,8 +277,10 @@ record LearnerPlanner(PlanContext context) {
     /// Describes the lag. It is omitted outside an operation, where a changing message would be
     /// logged on every poll.
     private String progress(MemberView learner) {
+        if (context.operation().id().isEmpty()) {
+            return "";
+        }
         return learner.answered()
-                .filter(_ -> !context.operation().id().isEmpty())
                 .map(status ->
                         ": %s behind"
                                 .formatted(

@@ -138,10 +138,12 @@ record ProcessPlanner(PlanContext context) {
         if (accepted) {
             return context.guard().allow(step, reason);
         }
-        var yielding =
-                context.memberAt(host)
-                        .filter(_ -> context.view().quorum().faultTolerance() > 0)
-                        .flatMap(leaving -> context.yieldLeadership(leaving, reason));
+        Optional<Decision> yielding = Optional.empty();
+        if (context.view().quorum().faultTolerance() > 0) {
+            yielding =
+                    context.memberAt(host)
+                            .flatMap(leaving -> context.yieldLeadership(leaving, reason));
+        }
         return yielding.orElseGet(() -> guarded(step, reason));
     }
 
@@ -247,11 +249,12 @@ record ProcessPlanner(PlanContext context) {
     /// Returns the remedy for a lost member. A replacement requires quorum.
     private Remedy replaceRemedy(String member) {
         var replace = Subcommand.MEMBER_REPLACE.on(context.spec().name()).with(member);
-        return context.view().quorum().held()
-                ? replace
-                : new QuorumLossDiagnosis(context).diagnose() instanceof Refuse lost
-                        ? lost.remedy()
-                        : replace.comment("once the other members are healthy");
+        if (context.view().quorum().held()) {
+            return replace;
+        }
+        return new QuorumLossDiagnosis(context).diagnose() instanceof Refuse lost
+                ? lost.remedy()
+                : replace.comment("once the other members are healthy");
     }
 
     private Refuse notServing(List<String> members) {

@@ -41,14 +41,15 @@ record ReplacementPolicy(PlanContext context) {
     /// which only an operator can determine.
     private Optional<Kind> kind(MemberView seen) {
         if (seen.state() == State.LOST || seen.state() == State.CORRUPT) {
-            return seen.host().flatMap(HostView::identity).isEmpty()
-                    ? Optional.empty()
-                    : Optional.of(
-                            RollbackDetector.knownRolledBack(
-                                            seen.member().id(),
-                                            context.history().remediation().conditions())
-                                    ? Kind.ROLLED_BACK
-                                    : Kind.DATA_LOST);
+            if (seen.host().flatMap(HostView::identity).isEmpty()) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    RollbackDetector.knownRolledBack(
+                                    seen.member().id(),
+                                    context.history().remediation().conditions())
+                            ? Kind.ROLLED_BACK
+                            : Kind.DATA_LOST);
         }
         return seen.state() == State.UNKNOWN
                         && seen.host().filter(host -> !host.reachable()).isPresent()

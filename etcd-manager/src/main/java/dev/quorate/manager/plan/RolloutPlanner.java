@@ -50,13 +50,15 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
     /// Starts a member that exited during another member's turn. The daemon cannot, because this
     /// operation holds the lock.
     private Optional<Decision> startExited() {
+        if (context.operation().starts().isEmpty()) {
+            return Optional.empty();
+        }
         var inTurn = context.history().turn().map(RolloutTurn::host).orElse("");
         var others =
                 context.view().hosts().stream()
                         .filter(host -> !host.name().equals(inTurn))
                         .filter(ReconcilePlanner::joinedOrStarted);
         return context.nextToStart(others, false)
-                .filter(_ -> !context.operation().starts().isEmpty())
                 .map(host -> context.resume(host, "the member is down and its data is intact"));
     }
 
@@ -147,15 +149,14 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                                         describe(rollout.from(), "previous"),
                                         healthy ? "" : ", but is still not healthy"),
                         logs(host));
-        return !healthy
-                ? refusal
-                : withVersion(version ->
-                                version.downgrading()
-                                                && rollout.from().version().minor()
-                                                        > version.lowest()
-                                        ? Optional.of(cancelDowngrade())
-                                        : Optional.empty())
-                        .orElse(refusal);
+        if (!healthy) {
+            return refusal;
+        }
+        return withVersion(version ->
+                        version.downgrading() && rollout.from().version().minor() > version.lowest()
+                                ? Optional.of(cancelDowngrade())
+                                : Optional.empty())
+                .orElse(refusal);
     }
 
     /// Returns whether the cluster version is known to be too high for a member with these
@@ -216,10 +217,12 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
             }
         }
         // A higher quota is one way to resolve an alarm, so only an upgrade is refused.
+        if (!rollout.upgrade()) {
+            return Optional.empty();
+        }
         return new AlarmDiagnosis(context)
                 .concerns().stream()
                         .findFirst()
-                        .filter(_ -> rollout.upgrade())
                         .map(alarm ->
                                 new Refuse(
                                         alarm.code(),

@@ -44,7 +44,14 @@ public record TargetReport(List<Copy> hosts, List<Copy> quarantined, Map<String,
         /// Something runs that must be stopped before the data is replaced.
         RUNNING,
         /// The member runs and is part of a quorum.
-        SERVING
+        SERVING;
+
+        public static Activity of(boolean serving, boolean running) {
+            if (serving) {
+                return SERVING;
+            }
+            return running ? RUNNING : STOPPED;
+        }
     }
 
     /// One member's data.

@@ -100,7 +100,7 @@ public record ExternalSpec(
                 wanted,
                 hosts,
                 statefulSet,
-                service.filter(_ -> wanted.usesSystemd()));
+                wanted.usesSystemd() ? service : Optional.empty());
     }
 
     /// Takes the installation and the unit from a discovery, unless they are known.
@@ -112,7 +112,10 @@ public record ExternalSpec(
 
     /// Returns the unit that runs etcd, if systemd runs this installation.
     public Optional<String> systemdUnit() {
-        return Optional.of(unit.orElse("etcd.service")).filter(_ -> installation.usesSystemd());
+        if (!installation.usesSystemd()) {
+            return Optional.empty();
+        }
+        return Optional.of(unit.orElse("etcd.service"));
     }
 
     /// Returns the command that keeps etcd from running on a node, also after a reboot.

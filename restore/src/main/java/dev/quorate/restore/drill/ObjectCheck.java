@@ -80,18 +80,19 @@ public final class ObjectCheck {
     /// Returns empty unless an API server wrote a value. Other applications also use `/registry`.
     Optional<DrillRecord.Kubernetes> result() {
         long recognized = decoded + kms + withoutKey;
-        return recognized == 0
-                ? Optional.empty()
-                : Optional.of(
-                        new DrillRecord.Kubernetes(
-                                objects,
-                                decoded,
-                                decrypted,
-                                retired,
-                                objects - recognized,
-                                kms,
-                                complete ? 0 : withoutKey,
-                                complete ? withoutKey : 0,
-                                files));
+        if (recognized == 0) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new DrillRecord.Kubernetes(
+                        objects,
+                        decoded,
+                        decrypted,
+                        retired,
+                        objects - recognized,
+                        kms,
+                        complete ? 0 : withoutKey,
+                        complete ? withoutKey : 0,
+                        files));
     }
 }

@@ -37,10 +37,14 @@ public record MarkedData(Placement at, Activity activity, List<Directory> direct
             var inPlace = member.copy("", Stage.EMPTY, Optional.empty());
             for (var data : member.directories) {
                 var marked = Incarnations.since(data.mark(), since);
-                var stage =
-                        !marked || data.progress().equals("finished")
-                                ? Stage.FINISHED
-                                : data.progress().equals("started") ? Stage.STARTED : Stage.PLACED;
+                Stage stage;
+                if (!marked || data.progress().equals("finished")) {
+                    stage = Stage.FINISHED;
+                } else if (data.progress().equals("started")) {
+                    stage = Stage.STARTED;
+                } else {
+                    stage = Stage.PLACED;
+                }
                 if (data.name().equals(".")) {
                     inPlace = member.copy(marked ? data.mark() : unmarked, stage, Optional.empty());
                 } else if (data.name().startsWith("quorate-staged-")) {

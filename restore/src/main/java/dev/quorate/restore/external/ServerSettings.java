@@ -93,8 +93,10 @@ public record ServerSettings(Map<String, String> values) {
         try {
             // Go reads an empty host as all addresses.
             var url = new URI(text.replace("://:", "://0.0.0.0:"));
-            return Optional.of(url)
-                    .filter(_ -> text.matches("https?://.*") && url.getHost() != null);
+            if (!text.matches("https?://.*") || url.getHost() == null) {
+                return Optional.empty();
+            }
+            return Optional.of(url);
         } catch (URISyntaxException e) {
             return Optional.empty();
         }

@@ -102,9 +102,10 @@ public final class IncidentDetector implements HistoryVisitor {
         /// Returns the selection that restores the objects.
         public ObjectSelection selection() {
             var key = objects.getFirst();
-            return wholeNamespace() || (objects.size() > 1 && !ObjectRules.isContainer(key))
-                    ? ObjectSelection.ofNamespace(isNamespace(key) ? key.name() : key.namespace())
-                    : new ObjectSelection(key.qualifiedResource(), key.namespace(), key.name());
+            if (wholeNamespace() || (objects.size() > 1 && !ObjectRules.isContainer(key))) {
+                return ObjectSelection.ofNamespace(isNamespace(key) ? key.name() : key.namespace());
+            }
+            return new ObjectSelection(key.qualifiedResource(), key.namespace(), key.name());
         }
 
         /// Returns whether objects were deleted before their namespace, as `kubectl delete -f` may

@@ -98,8 +98,10 @@ public final class ObjectRules {
 
     /// Returns the Service with which Endpoints are deleted, although they have no owner reference.
     static Optional<ObjectKey> service(ObjectKey key) {
-        return Optional.of(new ObjectKey("", "services", key.namespace(), key.name()))
-                .filter(_ -> resource(key).equals("endpoints"));
+        if (!resource(key).equals("endpoints")) {
+            return Optional.empty();
+        }
+        return Optional.of(new ObjectKey("", "services", key.namespace(), key.name()));
     }
 
     static boolean isReplica(ObjectKey key) {

@@ -145,10 +145,7 @@ public record Nodes(
         var members = new ArrayList<MarkedData>();
         for (var node : usable) {
             var facts = node.shell().facts(node.etcd());
-            var activity =
-                    facts.etcdEnabled() && quorum
-                            ? Activity.SERVING
-                            : facts.running() ? Activity.RUNNING : Activity.STOPPED;
+            var activity = Activity.of(facts.etcdEnabled() && quorum, facts.running());
             members.add(new MarkedData(placement(node), activity, facts.directories()));
         }
         var record = cluster.record();
@@ -344,12 +341,12 @@ public record Nodes(
         var urls = restored.stream().map(node -> node.member().peerUrl()).toList();
         var tokens = restored.stream().map(node -> node.member().token()).distinct().toList();
         var ids = known.members().stream().map(member -> MemberId.parse(member.id())).toList();
+        boolean sameMembers =
+                known.members().stream().allMatch(member -> urls.containsAll(member.peerUrls()));
+        if (tokens.size() != 1 || !complete || !sameMembers) {
+            return Optional.empty();
+        }
         return tokens.getFirst()
-                .filter(_ ->
-                        tokens.size() == 1
-                                && complete
-                                && known.members().stream()
-                                        .allMatch(member -> urls.containsAll(member.peerUrls())))
                 .filter(token ->
                         urls.stream()
                                 .anyMatch(url -> ids.contains(MemberId.ofBootstrap(url, token))));

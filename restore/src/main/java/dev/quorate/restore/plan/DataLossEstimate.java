@@ -24,7 +24,7 @@ record DataLossEstimate(RestorableCatalog catalog, LogSearch log, Optional<LiveR
                         .max()
                         .orElse(0);
         // The running cluster says something only about the most recent lineage.
-        var asked = live.filter(_ -> catalog.isCurrent(lineage));
+        Optional<LiveRevision> asked = catalog.isCurrent(lineage) ? live : Optional.empty();
         long last =
                 Math.max(
                         Math.max(catalog.log().lastRevision(lineage), kept),

@@ -291,13 +291,13 @@ public record RestorePointResolver(
                                         .map(when -> ", " + when)
                                         .orElse("")));
         var newest = catalog.newestRange().orElseThrow();
-        live.filter(now -> now.revision() > newest.last())
-                .filter(_ ->
-                        target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty())
-                .ifPresent(now ->
-                        explanation.add(
-                                "The key may have been deleted again in revisions %d to %d, which are not archived yet."
-                                        .formatted(newest.last() + 1, now.revision())));
+        if (target.before().filter(time -> newest.until().isAfter(time.at())).isEmpty()) {
+            live.filter(now -> now.revision() > newest.last())
+                    .ifPresent(now ->
+                            explanation.add(
+                                    "The key may have been deleted again in revisions %d to %d, which are not archived yet."
+                                            .formatted(newest.last() + 1, now.revision())));
+        }
         return explanation;
     }
 
@@ -309,15 +309,16 @@ public record RestorePointResolver(
 
     private Resolution take(RestoreTarget target, Resolved resolved) throws IOException {
         var chain = catalog.chain(resolved.lineage(), resolved.revision());
-        return chain.isPresent()
-                ? chosen(target, chain.get(), resolved.moment(), resolved.explanation())
-                : unreachable(
-                        Optional.of(resolved.lineage()),
-                        resolved.revision(),
-                        resolved.explanation().isEmpty()
-                                ? "revision %d".formatted(resolved.revision())
-                                : resolved.explanation().getFirst()
-                                        + " Revision %d".formatted(resolved.revision()));
+        if (chain.isPresent()) {
+            return chosen(target, chain.get(), resolved.moment(), resolved.explanation());
+        }
+        return unreachable(
+                Optional.of(resolved.lineage()),
+                resolved.revision(),
+                resolved.explanation().isEmpty()
+                        ? "revision %d".formatted(resolved.revision())
+                        : resolved.explanation().getFirst()
+                                + " Revision %d".formatted(resolved.revision()));
     }
 
     private Resolution chosen(

@@ -39,7 +39,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
         var before = Optional.<NearestPoint>empty();
         var after = Optional.<NearestPoint>empty();
         for (var lineage : catalog.lineages()) {
-            var answer = at(lineage, time, live.filter(_ -> catalog.isCurrent(lineage)));
+            var answer = at(lineage, time, catalog.isCurrent(lineage) ? live : Optional.empty());
             if (!(answer instanceof Outside(var earlier, var later))) {
                 return answer;
             }

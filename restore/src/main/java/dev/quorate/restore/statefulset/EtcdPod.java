@@ -59,17 +59,20 @@ record EtcdPod(
         for (var variable : container.path("env")) {
             var from = variable.path("valueFrom");
             var key = from.path("configMapKeyRef");
-            variables.put(
-                    variable.path("name").asString(""),
-                    from.isMissingNode()
-                            ? expand(REFERENCE, variable.path("value").asString(""), variables)
-                            : key.isMissingNode()
-                                    ? fields.getOrDefault(
-                                            from.at("/fieldRef/fieldPath").asString(""), UNKNOWN)
-                                    : configMaps
-                                            .data(key.path("name").asString(""))
-                                            .path(key.path("key").asString(""))
-                                            .asString(UNKNOWN));
+            String resolved;
+            if (from.isMissingNode()) {
+                resolved = expand(REFERENCE, variable.path("value").asString(""), variables);
+            } else if (key.isMissingNode()) {
+                resolved =
+                        fields.getOrDefault(from.at("/fieldRef/fieldPath").asString(""), UNKNOWN);
+            } else {
+                resolved =
+                        configMaps
+                                .data(key.path("name").asString(""))
+                                .path(key.path("key").asString(""))
+                                .asString(UNKNOWN);
+            }
+            variables.put(variable.path("name").asString(""), resolved);
         }
         return new EtcdPod(spec, name, set, container, variables);
     }
@@ -109,12 +112,13 @@ record EtcdPod(
                         .map(found -> found.group(1).replaceAll("[\"']", ""))
                         .distinct()
                         .toList();
-        return values.isEmpty()
-                ? Optional.ofNullable(
-                                variables.get(
-                                        "ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_')))
-                        .filter(value -> !value.isEmpty())
-                : Optional.of(values.size() == 1 ? values.getFirst() : UNKNOWN);
+        if (values.isEmpty()) {
+            return Optional.ofNullable(
+                            variables.get(
+                                    "ETCD_" + flag.toUpperCase(Locale.ROOT).replace('-', '_')))
+                    .filter(value -> !value.isEmpty());
+        }
+        return Optional.of(values.size() == 1 ? values.getFirst() : UNKNOWN);
     }
 
     /// Returns whether a flag that is not visible may still be set.
@@ -135,7 +139,10 @@ record EtcdPod(
 
     private Optional<String> setting(
             String flag, String field, Optional<String> given, boolean required) {
-        var found = given.or(() -> flag(flag).filter(_ -> flag("config-file").isEmpty()));
+        Optional<String> found = given;
+        if (given.isEmpty() && flag("config-file").isEmpty()) {
+            found = flag(flag);
+        }
         if (found.map(value -> given.isEmpty() && value.contains("$")).orElse(required)) {
             throw new IllegalArgumentException(
                     "its template does not show etcd's --%s; set external.statefulSet.%s in the spec"

@@ -102,9 +102,11 @@ public record RestoreAnnotation(
                 finished
                         && record.state() == State.RESTORING
                         && record.incarnation().equals(incarnation);
+        if (record.state() == State.DESTROYED || !(ended || newerThan(record))) {
+            return Optional.empty();
+        }
         return Optional.of(
-                        record.restoring(incarnation, origin, restore)
-                                .in(finished ? State.ACTIVE : State.RESTORING))
-                .filter(_ -> record.state() != State.DESTROYED && (ended || newerThan(record)));
+                record.restoring(incarnation, origin, restore)
+                        .in(finished ? State.ACTIVE : State.RESTORING));
     }
 }

@@ -117,11 +117,7 @@ public final class StatefulSetTarget implements DataTarget {
                         .map(pod ->
                                 new MarkedData(
                                         set.placement(pod),
-                                        quorum
-                                                ? Activity.SERVING
-                                                : wanted || pods.contains(pod.name())
-                                                        ? Activity.RUNNING
-                                                        : Activity.STOPPED,
+                                        Activity.of(quorum, wanted || pods.contains(pod.name())),
                                         directories(pod, unfinished)))
                         .toList();
         return MarkedData.report(members, cluster.record(), Instant.EPOCH);

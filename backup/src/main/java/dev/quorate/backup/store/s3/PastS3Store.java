@@ -160,8 +160,10 @@ public final class PastS3Store implements BackupStore {
         /// Times may be truncated to seconds. Among equal times, the first version is the newest,
         /// and data is preferred to a delete marker.
         private void add(String name, long bytes, Instant modified, @Nullable String id) {
+            if (!modified.isBefore(time)) {
+                return;
+            }
             ObjectKey.ofListed(bucket.relative(name))
-                    .filter(_ -> modified.isBefore(time))
                     .ifPresent(key ->
                             selected.merge(
                                     key,

@@ -90,14 +90,13 @@ final class ProxyRoutes extends DefaultRoutePlanner {
                     && url.getScheme().matches("https?")
                     && url.getRawPath().matches("/?")) {
                 var user = Objects.requireNonNullElse(url.getUserInfo(), "").split(":", 2);
+                int defaultPort = url.getScheme().equals("http") ? 80 : 443;
                 return new Proxy(
                         variable,
                         new HttpHost(
                                 url.getScheme(),
                                 url.getHost(),
-                                url.getPort() >= 0
-                                        ? url.getPort()
-                                        : url.getScheme().equals("http") ? 80 : 443),
+                                url.getPort() >= 0 ? url.getPort() : defaultPort),
                         user.length < 2
                                 ? null
                                 : new UsernamePasswordCredentials(user[0], user[1].toCharArray()));

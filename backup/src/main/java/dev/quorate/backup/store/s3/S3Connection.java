@@ -121,10 +121,11 @@ final class S3Connection implements AutoCloseable {
                                         !settings.plaintext() || options.caFile().isPresent()))
                         .overrideConfiguration(configuration());
         // The SDK finds the endpoint of the environment itself, and would prefer it to a profile's.
-        settings.endpoint()
-                .filter(_ -> options.endpoint().isPresent() || settings.namesProfile())
-                .ifPresent(
-                        url -> builder.endpointOverride(StoreAddressParser.endpoint(url.value())));
+        if (options.endpoint().isPresent() || settings.namesProfile()) {
+            settings.endpoint()
+                    .ifPresent(url ->
+                            builder.endpointOverride(StoreAddressParser.endpoint(url.value())));
+        }
         var client = builder.build();
         opened.add(client);
         return client;

@@ -33,14 +33,16 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
     /// Names the source for error messages. Empty if none is configured, so that only a container
     /// or instance role remains.
     Optional<String> origin() {
-        return hasKeys()
-                ? Optional.of("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
-                : hasToken()
-                        ? Optional.of("AWS_ROLE_ARN and " + TOKEN_FILE)
-                        : hasProfile()
-                                ? Optional.of(
-                                        "the AWS profile \"%s\"".formatted(settings.profile()))
-                                : Optional.empty();
+        if (hasKeys()) {
+            return Optional.of("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+        }
+        if (hasToken()) {
+            return Optional.of("AWS_ROLE_ARN and " + TOKEN_FILE);
+        }
+        if (hasProfile()) {
+            return Optional.of("the AWS profile \"%s\"".formatted(settings.profile()));
+        }
+        return Optional.empty();
     }
 
     AwsCredentialsProvider open() {

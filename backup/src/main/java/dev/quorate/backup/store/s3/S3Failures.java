@@ -497,11 +497,10 @@ final class S3Failures {
                                         .on(cluster)
                                         .comment("tests access to the store"))
                         .orElse(Remedy.NONE);
-        var hop =
-                routes.used()
-                        .filter(_ -> code != ErrorCode.STORE_PROXY_FAILED)
-                        .map(", through %s"::formatted)
-                        .orElse("");
+        String hop = "";
+        if (code != ErrorCode.STORE_PROXY_FAILED) {
+            hop = routes.used().map(", through %s"::formatted).orElse("");
+        }
         return code.error(problem + hop, unchanged, remedy.then(test), cause);
     }
 

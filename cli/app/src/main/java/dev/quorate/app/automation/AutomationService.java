@@ -4,6 +4,7 @@ import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.BackupResultRecorder;
 import dev.quorate.app.backup.ClusterStore;
@@ -245,13 +246,12 @@ public record AutomationService(
         } catch (IOException | RuntimeException | Error e) {
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
             var error = Errors.toOperatorException(e);
-            return new StoreProbeResult(
-                    Optional.of(error.problem()),
-                    Optional.empty(),
-                    Optional.of(error.remedy())
-                            .filter(_ ->
-                                    error.code() == ErrorCode.SIGNER_REPLACED
-                                            || error.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER));
+            Optional<Remedy> remedy = Optional.empty();
+            if (error.code() == ErrorCode.SIGNER_REPLACED
+                    || error.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
+                remedy = Optional.of(error.remedy());
+            }
+            return new StoreProbeResult(Optional.of(error.problem()), Optional.empty(), remedy);
         }
     }
 

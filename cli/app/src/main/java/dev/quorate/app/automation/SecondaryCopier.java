@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -101,10 +102,11 @@ public final class SecondaryCopier {
                 // yet.
                 DurableFiles.directory(root.resolve(state.name()));
             }
-            save(
-                    status.copied(
-                            Optional.of(start).filter(_ -> copied.current()),
-                            String.join("; ", copied.problems())));
+            Optional<Instant> currentAsOf = Optional.empty();
+            if (copied.current()) {
+                currentAsOf = Optional.of(start);
+            }
+            save(status.copied(currentAsOf, String.join("; ", copied.problems())));
             return true;
         } catch (IOException | RuntimeException failed) {
             save(status.copied(Optional.empty(), Errors.toOperatorException(failed).problem()));

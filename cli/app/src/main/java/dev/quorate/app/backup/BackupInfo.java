@@ -68,10 +68,9 @@ public record BackupInfo(
         var manifest = backup.manifest();
         var signer =
                 switch (backup.signatureStatus()) {
+                    case SignatureStatus.Signed _ when !scope.verified() -> "unverified";
                     case SignatureStatus.Signed(var key) ->
-                            !scope.verified()
-                                    ? "unverified"
-                                    : scope.requireTrust().accepts(key) ? OWN : "other";
+                            scope.requireTrust().accepts(key) ? OWN : "other";
                     case SignatureStatus.Unsigned _ -> "none";
                     case SignatureStatus.Invalid _ -> "forged";
                 };

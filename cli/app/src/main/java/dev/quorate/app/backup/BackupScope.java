@@ -152,7 +152,10 @@ public record BackupScope(
 
     /// Returns the key from the state directory or from the operator, never one from the store.
     public Optional<VerifyingKey> trustedKey() {
-        return signer.filter(_ -> verified);
+        if (!verified) {
+            return Optional.empty();
+        }
+        return signer;
     }
 
     /// Returns the trusted key, for anything that hands out or changes data.

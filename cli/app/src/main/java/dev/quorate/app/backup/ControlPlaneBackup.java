@@ -46,15 +46,14 @@ public final class ControlPlaneBackup {
     /// Says what a total loss would cost, if the files of a kubeadm cluster are not saved.
     public static Optional<String> unprotected(ClusterSpec spec) {
         var hosts = !spec.accessibleHosts().isEmpty();
-        return !kubeadm(spec) || (hosts && !spec.backup().escrow().isEmpty())
-                ? Optional.empty()
-                : Optional.of(
-                        "control plane files are not saved, because %s: if all nodes are lost, so are the CAs, every kubeconfig and token, and the keys of encrypted Secrets; use %s --escrow-recipient KEY (from age-keygen)"
-                                .formatted(
-                                        hosts ? "there is no escrow" : "the spec lists no hosts",
-                                        hosts
-                                                ? "`cluster apply` with"
-                                                : "`cluster adopt` with --ssh and"));
+        if (!kubeadm(spec) || (hosts && !spec.backup().escrow().isEmpty())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "control plane files are not saved, because %s: if all nodes are lost, so are the CAs, every kubeconfig and token, and the keys of encrypted Secrets; use %s --escrow-recipient KEY (from age-keygen)"
+                        .formatted(
+                                hosts ? "there is no escrow" : "the spec lists no hosts",
+                                hosts ? "`cluster apply` with" : "`cluster adopt` with --ssh and"));
     }
 
     /// Returns the commands that resolve [#unprotected].

@@ -98,25 +98,30 @@ public record Repositories(Clusters clusters, StoreOpener stores) {
     private static OperatorException unknown(
             ManagerState managerState, String name, Optional<StoreAddress> given)
             throws IOException {
+        Remedy remedy;
+        if (given.isEmpty()) {
+            remedy =
+                    Subcommand.CLUSTER_LIST
+                            .run()
+                            .then(
+                                    Remedy.check(
+                                            "if the cluster exists only in a backup store, add"
+                                                    + " --store s3://BUCKET/PREFIX"));
+        } else if (managerState.clusters().isEmpty()) {
+            remedy =
+                    Subcommand.BACKUP_LIST
+                            .run()
+                            .withAll(given.get().arguments())
+                            .comment("lists the clusters in the store");
+        } else {
+            remedy = Remedy.check("pass the name of a top-level folder of the store with -c");
+        }
         return ErrorCode.NO_SUCH_CLUSTER.error(
                 "cluster \"%s\" not found in %s%s"
                         .formatted(
                                 name,
                                 managerState.stateStore().location(""),
                                 given.map(address -> " or in " + address).orElse("")),
-                given.isPresent()
-                        ? managerState.clusters().isEmpty()
-                                ? Subcommand.BACKUP_LIST
-                                        .run()
-                                        .withAll(given.get().arguments())
-                                        .comment("lists the clusters in the store")
-                                : Remedy.check(
-                                        "pass the name of a top-level folder of the store with -c")
-                        : Subcommand.CLUSTER_LIST
-                                .run()
-                                .then(
-                                        Remedy.check(
-                                                "if the cluster exists only in a backup store, add"
-                                                        + " --store s3://BUCKET/PREFIX")));
+                remedy);
     }
 }

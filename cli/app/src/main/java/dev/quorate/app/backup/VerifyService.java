@@ -17,6 +17,7 @@ import dev.quorate.backup.verify.RepositoryProblem;
 import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.control.Cluster;
 
 import org.jspecify.annotations.Nullable;
 
@@ -124,7 +125,8 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
             throws IOException {
         var trusted = scope.requireSigner();
         // What the state knows about the store does not apply to its past.
-        var cluster = scope.cluster().filter(_ -> scope.address().time().isEmpty());
+        boolean past = scope.address().time().isPresent();
+        Optional<Cluster> cluster = past ? Optional.empty() : scope.cluster();
         // Results are signed and saved only by a user who can write to the state directory. The
         // daemon could not read files that another user leaves in a directory store.
         var signer =
@@ -180,14 +182,15 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                         .filter(problem -> problem.object().equals(id))
                         .flatMap(problem -> problem.affected().stream())
                         .toList();
+        Optional<String> problem = verdict.problem();
+        if (problem.isEmpty() && !scope.verified()) {
+            problem = Optional.of("unverified: no signing key is trusted");
+        }
         return new Item(
                 id,
                 verdict.level().text(),
                 verdict.ok() && scope.verified(),
-                verdict.problem()
-                        .or(() ->
-                                Optional.of("unverified: no signing key is trusted")
-                                        .filter(_ -> !scope.verified())),
+                problem,
                 verdict.ok() ? List.of() : List.of(id),
                 Revisions.of(lost),
                 verdict.note());

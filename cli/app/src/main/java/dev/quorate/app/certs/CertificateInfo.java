@@ -49,18 +49,19 @@ public record CertificateInfo(
             case Usable usable ->
                     Stream.of(
                                     expiry(usable, cluster),
-                                    Optional.of(
-                                                    new Problem(
-                                                            false,
-                                                            label()
-                                                                    + " does not match"
-                                                                    + " tls.extraNames",
-                                                            renewal(cluster)))
-                                            .filter(_ -> namesDiffer),
+                                    otherNames(cluster),
                                     served.map(found -> mismatch(found, cluster)))
                             .flatMap(Optional::stream)
                             .toList();
         };
+    }
+
+    private Optional<Problem> otherNames(String cluster) {
+        if (!namesDiffer) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Problem(false, label() + " does not match tls.extraNames", renewal(cluster)));
     }
 
     private Optional<Problem> expiry(Usable usable, String cluster) {
@@ -148,15 +149,18 @@ public record CertificateInfo(
                             usable.notAfter(),
                             usable.remaining().toSeconds(),
                             usable.names(),
-                            expired(usable)
-                                    ? "EXPIRED"
-                                    : usable.invalid().isPresent()
-                                            ? "NOT_YET_VALID"
-                                            : usable.verdict().name(),
+                            verdictOf(usable),
                             served);
             case Unusable(var kind, var owner, var problem, var remedy) ->
                     new UnusableJson(kind, owner, false, "UNUSABLE", problem, remedy, served);
         };
+    }
+
+    private static String verdictOf(Usable usable) {
+        if (expired(usable)) {
+            return "EXPIRED";
+        }
+        return usable.invalid().isPresent() ? "NOT_YET_VALID" : usable.verdict().name();
     }
 
     record UsableJson(

@@ -46,10 +46,12 @@ final class DueCertificates {
             reason(statuses, endpoint.kind(), endpoint.member(), all, extraNames)
                     .ifPresent(reason -> due.putIfAbsent(endpoint.placement(), reason));
         }
-        var own =
-                reason(statuses, Kind.CLIENT, ClusterPki.OWN_CLIENT, all, extraNames)
-                        .filter(_ -> withOwn)
-                        .map(reason -> new Due(Optional.empty(), reason));
+        Optional<Due> own = Optional.empty();
+        if (withOwn) {
+            own =
+                    reason(statuses, Kind.CLIENT, ClusterPki.OWN_CLIENT, all, extraNames)
+                            .map(reason -> new Due(Optional.empty(), reason));
+        }
         return new Intent.Renew(
                 Stream.concat(
                                 due.entrySet().stream()

@@ -161,8 +161,10 @@ public record ClusterService(
     /// Returns the members that run with other flags than the plan's spec sets, unless the plan
     /// restarts them.
     public List<FlagDrift> flagDrift(ChangePlan plan) throws IOException, InterruptedException {
+        if (plan.intent() instanceof Intent.Rollout) {
+            return List.of();
+        }
         return plan.cluster().observe(plan.desired(), FLAG_PROBE_TIMEOUT).hosts().stream()
-                .filter(_ -> !(plan.intent() instanceof Intent.Rollout))
                 .filter(host -> !host.diagnostics().drift().isEmpty())
                 .map(host ->
                         new FlagDrift(
@@ -176,11 +178,10 @@ public record ClusterService(
             throws IOException, InterruptedException {
         var credentials = cluster.credentials();
         var variables = new LinkedHashMap<String, String>();
+        String scheme = credentials.tls() ? "https://" : "http://";
         var urls =
                 !cluster.can(Capability.PROVISION)
-                        ? cluster.endpoints().stream()
-                                .map(endpoint ->
-                                        (credentials.tls() ? "https://" : "http://") + endpoint)
+                        ? cluster.endpoints().stream().map(endpoint -> scheme + endpoint)
                         : MemberHosts.serving(cluster).stream().map(HostSpec::clientUrl);
         variables.put("ETCDCTL_ENDPOINTS", urls.collect(Collectors.joining(",")));
         credentials.caFile().ifPresent(file -> variables.put("ETCDCTL_CACERT", file.toString()));

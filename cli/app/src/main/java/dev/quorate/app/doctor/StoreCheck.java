@@ -49,21 +49,22 @@ final class StoreCheck {
         var name = "bucket " + address.bucket();
         try (var store = Stores.open(address, SETTINGS)) {
             var found = store.protection();
-            return found.level() == StoreProtection.Level.LOCKED
-                    ? CheckResult.ok(name, found.text(), EXPECTED)
-                    : new CheckResult(
-                            name,
-                            CheckStatus.WARNING,
-                            found.text(),
-                            EXPECTED,
-                            found.level() == StoreProtection.Level.UNKNOWN
-                                    ? Remedy.check(
-                                            "check the credentials, and grant"
-                                                    + " s3:GetBucketVersioning and"
-                                                    + " s3:GetBucketObjectLockConfiguration")
-                                    : Remedy.check(
-                                            "enable Object Lock with a default retention; see"
-                                                    + " docs/guide/ransomware.md"));
+            if (found.level() == StoreProtection.Level.LOCKED) {
+                return CheckResult.ok(name, found.text(), EXPECTED);
+            }
+            return new CheckResult(
+                    name,
+                    CheckStatus.WARNING,
+                    found.text(),
+                    EXPECTED,
+                    found.level() == StoreProtection.Level.UNKNOWN
+                            ? Remedy.check(
+                                    "check the credentials, and grant"
+                                            + " s3:GetBucketVersioning and"
+                                            + " s3:GetBucketObjectLockConfiguration")
+                            : Remedy.check(
+                                    "enable Object Lock with a default retention; see"
+                                            + " docs/guide/ransomware.md"));
         } catch (OperatorException | IOException failed) {
             var error = Errors.toOperatorException(failed);
             return new CheckResult(

@@ -164,8 +164,10 @@ final class ServerProbe {
                         .noneMatch(ip ->
                                 all("address").stream()
                                         .anyMatch(local -> ServerRules.same(ip, local)));
+        if (translated) {
+            return Optional.empty();
+        }
         return all("source:" + peer.host.address()).stream()
-                .filter(_ -> !translated)
                 .filter(source -> own.stream().noneMatch(ip -> ServerRules.same(ip, source)))
                 .findFirst()
                 .map(source ->

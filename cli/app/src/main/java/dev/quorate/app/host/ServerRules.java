@@ -261,7 +261,9 @@ record ServerRules(
         var errors = new ArrayList<String>();
         for (var other : others) {
             server.foreignSource(other).ifPresent(errors::add);
-            other.foreignSource(server).filter(_ -> !other.target()).ifPresent(errors::add);
+            if (!other.target()) {
+                other.foreignSource(server).ifPresent(errors::add);
+            }
         }
         return result(
                 "source address",

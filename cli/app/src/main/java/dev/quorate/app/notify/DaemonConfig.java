@@ -96,7 +96,10 @@ public record DaemonConfig(
         var problems = new ProblemCollector(FILE);
         var result = YamlDocument.read(text, problems).map(root -> decode(root, problems));
         var valid = problems.isEmpty() && result.orElse(NONE).options.equals(wanted);
-        return Optional.of(text).filter(_ -> valid && !Files.isSymbolicLink(file));
+        if (!valid || Files.isSymbolicLink(file)) {
+            return Optional.empty();
+        }
+        return Optional.of(text);
     }
 
     private static DaemonConfig decode(YamlNode node, ProblemCollector problems) {

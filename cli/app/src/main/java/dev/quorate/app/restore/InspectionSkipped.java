@@ -19,9 +19,10 @@ public record InspectionSkipped(boolean encrypted, long bytes) {
     /// @return empty if the backup should be inspected
     public static Optional<InspectionSkipped> of(boolean openable, long bytes, boolean inspect) {
         boolean large = !inspect && bytes > INSPECT_BYTES_MAX;
-        return openable && !large
-                ? Optional.empty()
-                : Optional.of(new InspectionSkipped(!openable, large ? bytes : 0));
+        if (openable && !large) {
+            return Optional.empty();
+        }
+        return Optional.of(new InspectionSkipped(!openable, large ? bytes : 0));
     }
 
     public String text() {

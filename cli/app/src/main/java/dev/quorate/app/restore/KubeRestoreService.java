@@ -104,16 +104,16 @@ public record KubeRestoreService(
                             "%s does not exist at revision %d"
                                     .formatted(selection.text(), keys.point().revision()));
                 }
-                var mismatch =
-                        Optional.of(
-                                        "the UID of namespace kube-system is %s at %s, and %s in the backup"
-                                                .formatted(
-                                                        liveUid.orElse("unknown"),
-                                                        config.server(),
-                                                        contents.clusterUid().orElse("unknown")))
-                                .filter(_ ->
-                                        liveUid.isEmpty()
-                                                || !liveUid.equals(contents.clusterUid()));
+                Optional<String> mismatch = Optional.empty();
+                if (liveUid.isEmpty() || !liveUid.equals(contents.clusterUid())) {
+                    mismatch =
+                            Optional.of(
+                                    "the UID of namespace kube-system is %s at %s, and %s in the backup"
+                                            .formatted(
+                                                    liveUid.orElse("unknown"),
+                                                    config.server(),
+                                                    contents.clusterUid().orElse("unknown")));
+                }
                 return new Plan(
                         selection,
                         config,

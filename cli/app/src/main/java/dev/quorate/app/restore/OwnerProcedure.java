@@ -24,10 +24,14 @@ record OwnerProcedure(
     static final String SNAPSHOT = "/root/etcd-restore.db";
 
     static OwnerProcedure of(ExternalSpec spec, KnownMembers known, Instant at) {
-        var usual =
-                spec.installation() == Installation.RKE2
-                        ? "rke2-server"
-                        : spec.installation() == Installation.K3S ? "k3s" : "etcd";
+        String usual;
+        if (spec.installation() == Installation.RKE2) {
+            usual = "rke2-server";
+        } else if (spec.installation() == Installation.K3S) {
+            usual = "k3s";
+        } else {
+            usual = "etcd";
+        }
         var unit = spec.unit().map(name -> name.replaceFirst("\\.service$", "")).orElse(usual);
         return new OwnerProcedure(spec.installation(), unit, known.members(), at);
     }

@@ -71,10 +71,12 @@ public sealed interface RestorePreview {
                             ? notAfter.or(() -> Optional.of(manifest.takenAt()))
                             : notAfter;
             var lost = Lost.of(point, cluster);
-            var next =
-                    lost.fromRevision()
-                            .filter(_ -> lost.events().isPresent())
-                            .map(revision -> new Point(lineage, revision, Optional.empty()));
+            Optional<Point> next = Optional.empty();
+            if (lost.events().isPresent()) {
+                next =
+                        lost.fromRevision()
+                                .map(revision -> new Point(lineage, revision, Optional.empty()));
+            }
             return new Reachable(
                     true,
                     new Target(

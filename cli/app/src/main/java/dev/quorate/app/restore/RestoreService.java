@@ -262,13 +262,14 @@ public record RestoreService(
             throws IOException {
         var source = sources.spec();
         // Without a destination, the estimate is for a replacement of the same size.
-        int members =
-                request.destination() instanceof RestoreRequest.InPlace cluster
-                        ? cluster.members()
-                        : (request.destination() instanceof Undecided
-                                        ? source.flatMap(ClusterSpec::desiredMembers)
-                                        : spec.map(ManagedSpec::members))
-                                .orElse(0);
+        int members;
+        if (request.destination() instanceof RestoreRequest.InPlace cluster) {
+            members = cluster.members();
+        } else if (request.destination() instanceof Undecided) {
+            members = source.flatMap(ClusterSpec::desiredMembers).orElse(0);
+        } else {
+            members = spec.map(ManagedSpec::members).orElse(0);
+        }
         var estimate =
                 RestoreRates.read(scope.managerState().root())
                         .estimate(plan.point().chain(), scope.address().toString(), members);

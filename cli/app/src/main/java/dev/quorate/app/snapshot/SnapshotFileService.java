@@ -146,10 +146,14 @@ public record SnapshotFileService(
     private TemporaryDirectory outsideStateDirectory() {
         var configured = machine.environment().getOrDefault("TMPDIR", "");
         var disk = Path.of("/var/tmp");
-        var parent =
-                !configured.isEmpty()
-                        ? Path.of(configured)
-                        : Files.isWritable(disk) ? disk : Path.of("/tmp");
+        Path parent;
+        if (!configured.isEmpty()) {
+            parent = Path.of(configured);
+        } else if (Files.isWritable(disk)) {
+            parent = disk;
+        } else {
+            parent = Path.of("/tmp");
+        }
         var directory = parent.resolve("quorate-" + UUID.randomUUID());
         DiskReserve.register(directory, "TMPDIR");
         return new TemporaryDirectory(directory);

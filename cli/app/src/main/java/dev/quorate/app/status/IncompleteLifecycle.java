@@ -59,23 +59,24 @@ public final class IncompleteLifecycle {
         if (cluster.record().state() == State.RESTORING) {
             return Optional.of(ClusterContext.unfinishedRestore(cluster.record()));
         }
-        return cluster.record().state() == State.BOOTSTRAPPING
-                ? Optional.of(
-                        new Refuse(
-                                ErrorCode.UNFINISHED,
-                                "the %s of cluster \"%s\" has not finished"
-                                        .formatted(
-                                                cluster.record().origin().isEmpty()
-                                                        ? "creation"
-                                                        : "restore",
-                                                cluster.name()),
-                                resumeCommand(cluster)
-                                        .comment("resume it")
-                                        .or(
-                                                Subcommand.CLUSTER_DESTROY
-                                                        .on(cluster.name())
-                                                        .comment("abandon it"))))
-                : Optional.empty();
+        if (cluster.record().state() != State.BOOTSTRAPPING) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Refuse(
+                        ErrorCode.UNFINISHED,
+                        "the %s of cluster \"%s\" has not finished"
+                                .formatted(
+                                        cluster.record().origin().isEmpty()
+                                                ? "creation"
+                                                : "restore",
+                                        cluster.name()),
+                        resumeCommand(cluster)
+                                .comment("resume it")
+                                .or(
+                                        Subcommand.CLUSTER_DESTROY
+                                                .on(cluster.name())
+                                                .comment("abandon it"))));
     }
 
     /// Detects an unfinished destroy. The daemon no longer repairs such a cluster.

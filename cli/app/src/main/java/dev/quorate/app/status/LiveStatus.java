@@ -95,13 +95,16 @@ public record LiveStatus(
     public List<ClusterSummary> summaries() throws IOException, InterruptedException {
         var oldest = clock.instant().minus(MAX_PROBE_AGE);
         return all().stream()
-                .map(entry ->
-                        entry.status()
-                                .filter(_ -> entry.probedAt().filter(oldest::isBefore).isPresent())
-                                .map(ClusterSummary::of)
-                                .orElse(ClusterSummary.unknown(entry.name())))
+                .map(entry -> summary(entry, oldest))
                 .map(row -> row.in(lifecycle(row.name())))
                 .toList();
+    }
+
+    private static ClusterSummary summary(Entry entry, Instant oldest) {
+        if (entry.status().isEmpty() || entry.probedAt().filter(oldest::isBefore).isEmpty()) {
+            return ClusterSummary.unknown(entry.name());
+        }
+        return ClusterSummary.of(entry.status().get());
     }
 
     /// @throws OperatorException if the cluster does not exist, was destroyed or is unreadable

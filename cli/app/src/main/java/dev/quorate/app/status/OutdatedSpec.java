@@ -37,35 +37,35 @@ public final class OutdatedSpec {
                 || (unknown.isEmpty() && (voters.size() <= spec.members() || shrinking(cluster)))) {
             return Optional.empty();
         }
+        if (unknown.isEmpty()) {
+            return Optional.of(
+                    new Refuse(
+                            ErrorCode.TOO_MANY_VOTERS,
+                            "the stored spec may be outdated: it has %s, but the cluster has %d; only cluster scale or a spec file removes them"
+                                    .formatted(Text.count(spec.members(), "member"), voters.size()),
+                            Subcommand.CLUSTER_SCALE
+                                    .on(spec.name())
+                                    .with(voters.size() | 1)
+                                    .comment(
+                                            "keeps all members%s"
+                                                    .formatted(
+                                                            voters.size() % 2 == 0
+                                                                    ? " and adds one"
+                                                                    : ""))));
+        }
         return Optional.of(
-                unknown.isEmpty()
-                        ? new Refuse(
-                                ErrorCode.TOO_MANY_VOTERS,
-                                "the stored spec may be outdated: it has %s, but the cluster has %d; only cluster scale or a spec file removes them"
-                                        .formatted(
-                                                Text.count(spec.members(), "member"),
-                                                voters.size()),
-                                Subcommand.CLUSTER_SCALE
-                                        .on(spec.name())
-                                        .with(voters.size() | 1)
-                                        .comment(
-                                                "keeps all members%s"
-                                                        .formatted(
-                                                                voters.size() % 2 == 0
-                                                                        ? " and adds one"
-                                                                        : "")))
-                        : new Refuse(
-                                ErrorCode.TOO_MANY_VOTERS,
-                                "the stored spec may be outdated: it has no host for "
-                                        + String.join(", ", unknown),
-                                Subcommand.CLUSTER_APPLY
-                                        .on(spec.name())
-                                        .with("-f", "SPEC")
-                                        .comment(
-                                                "with all %s members, and the hosts of %s"
-                                                        .formatted(
-                                                                voters.size(),
-                                                                String.join(", ", unknown)))));
+                new Refuse(
+                        ErrorCode.TOO_MANY_VOTERS,
+                        "the stored spec may be outdated: it has no host for "
+                                + String.join(", ", unknown),
+                        Subcommand.CLUSTER_APPLY
+                                .on(spec.name())
+                                .with("-f", "SPEC")
+                                .comment(
+                                        "with all %s members, and the hosts of %s"
+                                                .formatted(
+                                                        voters.size(),
+                                                        String.join(", ", unknown)))));
     }
 
     /// Refuses a plan that starts members and then removes some, before any member list is known.

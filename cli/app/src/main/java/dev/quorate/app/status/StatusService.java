@@ -171,13 +171,15 @@ public record StatusService(
                 var state = directory.cluster(name).orElseThrow();
                 if (state.record().state() != State.DESTROYED) {
                     var owner = directory.daemon(state).map(DaemonStatus.Instance::of);
+                    Optional<DaemonDecision> decision = Optional.empty();
+                    if (owner.isPresent() || daemons.isEmpty()) {
+                        decision = state.reconcileStatus().map(DaemonDecision::of);
+                    }
                     rows.add(
                             new DaemonStatus.Entry(
                                     name,
                                     owner,
-                                    state.reconcileStatus()
-                                            .filter(_ -> owner.isPresent() || daemons.isEmpty())
-                                            .map(DaemonDecision::of),
+                                    decision,
                                     owner.isPresent() ? ActiveConditions.read(state) : List.of()));
                 }
             } catch (OperatorException | IOException e) {

@@ -354,8 +354,10 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     private Optional<List<Condition>> probedConditions() {
+        if (!warmUp.expired()) {
+            return Optional.empty();
+        }
         return lastProbe()
-                .filter(_ -> warmUp.expired())
                 .flatMap(last ->
                         read(
                                 () ->
@@ -403,7 +405,10 @@ public final class ClusterCollector implements ReconcileListener {
                         && age.compareTo(Metrics.STALL_TIMEOUT) < 0
                         && read(() -> state.locks().holder(Role.OPERATION).isPresent(), false);
         var text = cause.orElse("no probe has finished for " + Text.age(age));
-        return Optional.of(AutomationRules.notMonitored(state.name(), text)).filter(_ -> !excused);
+        if (excused) {
+            return Optional.empty();
+        }
+        return Optional.of(AutomationRules.notMonitored(state.name(), text));
     }
 
     private static List<Condition> with(List<Condition> kept, Condition added) {

@@ -160,12 +160,14 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
 
     private static Fact archiving(ClusterStatus status) {
         var recovery = status.protection();
-        var state =
-                status.spec().backup().archive().isEmpty()
-                        ? "disabled"
-                        : recovery.archiveProblem().isPresent()
-                                ? "failing"
-                                : recovery.archiving() ? "running" : "not running";
+        String state;
+        if (status.spec().backup().archive().isEmpty()) {
+            state = "disabled";
+        } else if (recovery.archiveProblem().isPresent()) {
+            state = "failing";
+        } else {
+            state = recovery.archiving() ? "running" : "not running";
+        }
         return new Fact(
                         "Archiving",
                         state,
@@ -208,19 +210,20 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
     private static Fact certificates(ClusterStatus status) {
         var expiry = status.certs().earliestExpiry().map(Instant::parse);
         var left = expiry.map(time -> Duration.between(status.protection().now(), time));
-        var value =
-                left.map(time ->
-                        time.isNegative()
-                                ? "expired"
-                                : time.toDays() > 2
-                                        ? time.toDays() + "d left"
-                                        : Text.age(time) + " left");
+        var value = left.map(Fact::timeLeft);
         return new Fact(
                         "Certificates",
                         value.orElse(UNKNOWN),
                         expiry.map(TimeRange::day).orElse(""))
                 .markedFor(status, Reason.CERTIFICATE_EXPIRING)
                 .markedFor(status, Reason.CERTIFICATE_INVALID);
+    }
+
+    private static String timeLeft(Duration time) {
+        if (time.isNegative()) {
+            return "expired";
+        }
+        return time.toDays() > 2 ? time.toDays() + "d left" : Text.age(time) + " left";
     }
 
     private Fact markedFor(ClusterStatus status, Reason type) {

@@ -35,11 +35,12 @@ record OverviewRow(
     String backups() {
         var failed = days.stream().mapToInt(BackupDay::failed).sum();
         var succeeded = days.stream().mapToInt(day -> day.succeeded() + day.warnings()).sum();
-        return days.isEmpty()
-                ? "unknown"
-                : Text.number(succeeded)
-                        + " taken"
-                        + (failed > 0 ? ", " + Text.number(failed) + " failed" : "");
+        if (days.isEmpty()) {
+            return "unknown";
+        }
+        return Text.number(succeeded)
+                + " taken"
+                + (failed > 0 ? ", " + Text.number(failed) + " failed" : "");
     }
 
     static String describe(BackupDay day) {

@@ -84,10 +84,12 @@ public record ClientCredentials(
 
     /// Returns a probe that performs handshakes with these credentials.
     public HandshakeProbe handshakes() throws IOException {
-        var trusted =
-                caFile.isPresent()
-                        ? Tls.certificates(caFile.get())
-                        : tls ? Tls.machineCas() : List.<X509Certificate>of();
+        List<X509Certificate> trusted = List.of();
+        if (caFile.isPresent()) {
+            trusted = Tls.certificates(caFile.get());
+        } else if (tls) {
+            trusted = Tls.machineCas();
+        }
         return client.isPresent()
                 ? HandshakeProbe.as(client.get().certFile(), client.get().keyFile(), trusted)
                 : HandshakeProbe.anonymous(trusted);

@@ -121,7 +121,10 @@ final class WatchCall implements WatchStream {
             } finally {
                 lock.unlock();
             }
-            return Optional.of(canceled.reason()).filter(_ -> canceled.compactRevision() == 0);
+            if (canceled.compactRevision() != 0) {
+                return Optional.empty();
+            }
+            return Optional.of(canceled.reason());
         }
         return Optional.empty();
     }

@@ -122,15 +122,15 @@ record WatchResponseDecoder(
                 skip(in, tag);
             }
         }
-        return new WatchResponseDecoder(
-                created,
-                canceled
-                        ? new Message.Canceled(compactRevision, reason)
-                        : changes.isEmpty()
-                                ? new Message.Progress(revision)
-                                : new Message.Changed(changes, fragment),
-                bytes.length,
-                Optional.empty());
+        Message decoded;
+        if (canceled) {
+            decoded = new Message.Canceled(compactRevision, reason);
+        } else if (changes.isEmpty()) {
+            decoded = new Message.Progress(revision);
+        } else {
+            decoded = new Message.Changed(changes, fragment);
+        }
+        return new WatchResponseDecoder(created, decoded, bytes.length, Optional.empty());
     }
 
     private static Change change(CodedInputStream in, byte[] bytes) throws IOException {

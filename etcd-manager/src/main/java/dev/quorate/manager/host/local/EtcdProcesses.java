@@ -5,6 +5,7 @@ import dev.quorate.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 
 /// Finds and kills the etcd, etcdctl and etcdutl processes that use data under a directory, such as
 /// those left behind by a killed run.
@@ -29,8 +30,10 @@ public record EtcdProcesses(Path directory) {
     /// Takes the handle before checking the process again, to guard against PID reuse; see
     /// [LocalHost].
     private static void kill(ProcessTable.Entry seen, ProcessTable processes) {
-        ProcessHandle.of(seen.pid())
-                .filter(_ -> !processes.hasEnded(seen))
-                .ifPresent(ProcessHandle::destroyForcibly);
+        // The handle comes first, because it does not follow a reused pid.
+        Optional<ProcessHandle> process = ProcessHandle.of(seen.pid());
+        if (process.isPresent() && !processes.hasEnded(seen)) {
+            process.get().destroyForcibly();
+        }
     }
 }

@@ -70,7 +70,10 @@ public record ScratchAccount(int id) {
                             .with(binaries.version().runnable(), "--from", "FILE")
                             .comment("an official release archive"));
         }
-        return Optional.of(account).filter(_ -> obstacle.isEmpty());
+        if (!obstacle.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(account);
     }
 
     private Optional<String> obstacle(Path directory) throws IOException, InterruptedException {

@@ -30,12 +30,15 @@ public final class SshException extends IOException {
 
     /// Returns the steps that fix the login, or empty unless the host answered.
     public Optional<Remedy> refusalRemedy() {
-        return Optional.of(error.remedy().without(Remedy.RETRY.steps()::contains))
-                .filter(_ ->
-                        isRejection()
-                                || error.code() == ErrorCode.SSH_HOST_KEY_CHANGED
-                                || error.code() == ErrorCode.SSH_HOST_KEY_UNKNOWN
-                                || error.problem().endsWith("connection refused"));
+        boolean refused =
+                isRejection()
+                        || error.code() == ErrorCode.SSH_HOST_KEY_CHANGED
+                        || error.code() == ErrorCode.SSH_HOST_KEY_UNKNOWN
+                        || error.problem().endsWith("connection refused");
+        if (!refused) {
+            return Optional.empty();
+        }
+        return Optional.of(error.remedy().without(Remedy.RETRY.steps()::contains));
     }
 
     /// Returns the error that a command shows.

@@ -83,12 +83,14 @@ final class ExternalFormat {
                         in, "has no effect on http endpoints", "use https endpoints, or remove it");
             }
             var named = section.mapping.has(in);
-            var kind =
-                    named && !installation.has(in)
-                            ? Installation.STATEFULSET
-                            : unit.has(in) && !installation.has(in)
-                                    ? Installation.SYSTEMD
-                                    : installation.get(in);
+            Installation kind;
+            if (named && !installation.has(in)) {
+                kind = Installation.STATEFULSET;
+            } else if (unit.has(in) && !installation.has(in)) {
+                kind = Installation.SYSTEMD;
+            } else {
+                kind = installation.get(in);
+            }
             if (unit.has(in) && !kind.usesSystemd()) {
                 installation.refuse(
                         in,

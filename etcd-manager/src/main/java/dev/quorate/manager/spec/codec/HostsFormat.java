@@ -231,19 +231,21 @@ final class HostsFormat {
         if (here && in.has("ssh")) {
             in.refuse("ssh", "has no effect on a local host", "remove ssh or local");
         }
-        var at =
-                !here
-                        ? address.require(in)
-                        : address.has(in)
-                                ? address.require(in, HostDraft.LOCAL_ADDRESS_REMEDY)
-                                : address.defaultValue();
+        Optional<String> at;
+        if (!here) {
+            at = address.require(in);
+        } else if (address.has(in)) {
+            at = address.require(in, HostDraft.LOCAL_ADDRESS_REMEDY);
+        } else {
+            at = address.defaultValue();
+        }
         var login =
                 here
                         ? Optional.<String>empty()
                         : Optional.of(destination.read(in).orElse(at.orElse("")));
-        var unset =
-                defaults.apply(
-                        in, Optional.of(label.orElse("line-" + in.line())).filter(_ -> here));
+        Optional<String> localName =
+                here ? Optional.of(label.orElse("line-" + in.line())) : Optional.empty();
+        var unset = defaults.apply(in, localName);
         return new HostDraft(
                 in,
                 label,

@@ -78,10 +78,17 @@ final class Keys<R> {
                 keyIf(
                                 "enabled",
                                 BOOLEAN,
-                                part.andThen(on -> Optional.of(false).filter(_ -> on.isEmpty())))
+                                part.andThen(on ->
+                                        on.isEmpty()
+                                                ? Optional.of(false)
+                                                : Optional.<Boolean>empty()))
                         .byDefault("true", "Set to false to turn the feature off.");
         var settings = declare.apply(ifPresent(part));
-        return in -> Optional.of(settings.get(in)).filter(_ -> enabled.get(in));
+        return in -> {
+            // The settings of a disabled feature are checked too.
+            var value = settings.get(in);
+            return enabled.get(in) ? Optional.of(value) : Optional.empty();
+        };
     }
 
     /// Declares a feature that is on if this mapping is present and does not say `enabled: false`.

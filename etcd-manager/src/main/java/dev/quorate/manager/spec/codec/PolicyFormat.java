@@ -144,7 +144,7 @@ final class PolicyFormat {
     private static Decoder<List<String>> recipients(Keys<List<String>> section) {
         var recipients =
                 section.ifEnabled(
-                        all -> Optional.of(all).filter(_ -> !all.isEmpty()),
+                        all -> Optional.of(all).filter(list -> !list.isEmpty()),
                         keys -> {
                             var key = keys.key("recipients", RECIPIENTS, all -> all);
                             return key.required("The age public keys to encrypt for.")::read;

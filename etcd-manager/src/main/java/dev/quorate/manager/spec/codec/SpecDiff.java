@@ -43,9 +43,15 @@ public final class SpecDiff {
             String field, Optional<String> before, Optional<String> after, boolean weakens) {
         @Override
         public String toString() {
+            String sign = "~";
+            if (before.isEmpty()) {
+                sign = "+";
+            } else if (after.isEmpty()) {
+                sign = "-";
+            }
             return "%s %s: %s%s"
                     .formatted(
-                            before.isEmpty() ? "+" : after.isEmpty() ? "-" : "~",
+                            sign,
                             field,
                             before.map(old -> old + after.map(" -> "::concat).orElse(""))
                                     .or(() -> after)

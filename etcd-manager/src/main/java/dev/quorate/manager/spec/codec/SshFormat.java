@@ -107,10 +107,10 @@ public final class SshFormat {
     static SshTarget own(SshTarget target, SshTarget common) {
         return new SshTarget(
                 target.host(),
-                target.port().filter(_ -> common.port().isEmpty()),
-                target.user().filter(_ -> common.user().isEmpty()),
-                target.identityFile().filter(_ -> common.identityFile().isEmpty()),
-                target.knownHosts().filter(_ -> common.knownHosts().isEmpty()));
+                unlessShared(target.port(), common.port()),
+                unlessShared(target.user(), common.user()),
+                unlessShared(target.identityFile(), common.identityFile()),
+                unlessShared(target.knownHosts(), common.knownHosts()));
     }
 
     private static <T> ValueType<T> matching(
@@ -123,5 +123,9 @@ public final class SshFormat {
                                         value,
                                         "is not valid here"));
         return ValueType.text(rule, remedy).pattern("^" + allowed + "$");
+    }
+
+    private static <T> Optional<T> unlessShared(Optional<T> own, Optional<T> common) {
+        return common.isPresent() ? Optional.empty() : own;
     }
 }

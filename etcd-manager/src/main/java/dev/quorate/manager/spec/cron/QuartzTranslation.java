@@ -195,7 +195,14 @@ record QuartzTranslation(List<Term> terms, boolean everyHour, boolean alwaysHasM
                 var first = all ? min : number(parts.group(2));
                 // A single number with a step runs to the end of the range.
                 var open = all || (parts.group(4) != null && parts.group(2).matches("\\d+"));
-                var last = parts.group(3) != null ? number(parts.group(3)) : open ? max : first;
+                int last;
+                if (parts.group(3) != null) {
+                    last = number(parts.group(3));
+                } else if (open) {
+                    last = max;
+                } else {
+                    last = first;
+                }
                 var step = parts.group(4) == null ? 1 : Integer.parseInt(parts.group(4));
                 if (step < 1 || step > max - min + 1) {
                     throw new IllegalArgumentException(

@@ -133,13 +133,19 @@ public record EtcdVersion(int major, int minor, int patch) implements Comparable
     /// enlarged cluster is connected. Older versions require all voters to be connected
     /// (server/etcdserver/server.go, `mayAddMember`, since 3.5.30 and 3.6.11).
     public boolean addsLearnerWithAVoterDown() {
-        return isLine(5) ? patch >= 30 : isLine(6) ? patch >= 11 : isAtLeast(3, 7, 0);
+        if (isLine(5)) {
+            return patch >= 30;
+        }
+        return isLine(6) ? patch >= 11 : isAtLeast(3, 7, 0);
     }
 
     /// Returns true if HashKV works at exactly the compaction revision. Older versions report that
     /// revision as compacted (`mvcc/kvstore.go`, `hashByRev`).
     public boolean hashesAtCompactRevision() {
-        return isLine(4) ? patch >= 27 : isLine(5) ? patch >= 10 : isAtLeast(3, 6, 0);
+        if (isLine(4)) {
+            return patch >= 27;
+        }
+        return isLine(5) ? patch >= 10 : isAtLeast(3, 6, 0);
     }
 
     /// Returns true if snapshots are restored with `etcdutl` rather than `etcdctl`.

@@ -89,8 +89,10 @@ public record SharedStateCheck(Path root, StateStore store) {
 
     /// Returns a warning if the spec is safe only under a condition that cannot be checked here.
     public Optional<String> warning(ClusterSpec spec) {
+        if (!store.shared()) {
+            return Optional.empty();
+        }
         return directory(spec)
-                .filter(_ -> store.shared())
                 .map(path ->
                         "the backups of cluster \"%s\" are in %s; every manager must mount the same file system there"
                                 .formatted(spec.name(), path));

@@ -221,13 +221,18 @@ final class LeaseLocks {
             var current = session.read(key);
             while (current.isEmpty()) {
                 var last = session.readLatest(epochKey(key));
-                long epoch =
-                        last.isPresent()
-                                ? Long.parseLong(
-                                        new String(
-                                                content(epochKey(key), last.get()),
-                                                StandardCharsets.UTF_8))
-                                : role == Role.OPERATION ? past.highestEpoch() : 0;
+                long epoch;
+                if (last.isPresent()) {
+                    epoch =
+                            Long.parseLong(
+                                    new String(
+                                            content(epochKey(key), last.get()),
+                                            StandardCharsets.UTF_8));
+                } else if (role == Role.OPERATION) {
+                    epoch = past.highestEpoch();
+                } else {
+                    epoch = 0;
+                }
                 var mine = Holder.self(what, user, yields, epoch + 1);
                 var unchanged =
                         new Guard.ModifiedAt(

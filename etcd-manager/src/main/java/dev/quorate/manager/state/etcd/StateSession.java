@@ -156,9 +156,11 @@ final class StateSession implements AutoCloseable {
     }
 
     Optional<String> problem() {
-        return Optional.ofNullable(outage)
-                .map(EtcdException::getMessage)
-                .or(() -> Optional.of(FULL).filter(_ -> !fullUntil.expired()));
+        Optional<String> failure = Optional.ofNullable(outage).map(EtcdException::getMessage);
+        if (failure.isEmpty() && !fullUntil.expired()) {
+            return Optional.of(FULL);
+        }
+        return failure;
     }
 
     /// Runs a write that needs the lease. A new lease replaces one that has expired.

@@ -62,9 +62,11 @@ public record FileLockManager(Path directory, EpochSource past) implements Claim
     public Optional<Holder> claimant(Role role) throws IOException {
         var file = directory.resolve(claim(role));
         // A waiting process refreshes its claim, but a suspended one does not.
-        return read(file)
-                .filter(FileLockManager::running)
-                .filter(_ -> modified(file).filter(FileLockManager::fresh).isPresent());
+        Optional<Holder> claimant = read(file).filter(FileLockManager::running);
+        if (claimant.isPresent() && modified(file).filter(FileLockManager::fresh).isPresent()) {
+            return claimant;
+        }
+        return Optional.empty();
     }
 
     @Override

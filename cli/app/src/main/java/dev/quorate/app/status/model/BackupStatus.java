@@ -137,8 +137,10 @@ public record BackupStatus(
 
     /// Ignores the archive if a default restore could not use it.
     private Optional<ArchiverHeartbeat> usableArchive() {
-        return archiver.filter(
-                _ -> !lacksBaseSnapshot() && (newest.isPresent() || summary.isEmpty()));
+        if (lacksBaseSnapshot() || (newest.isEmpty() && summary.isPresent())) {
+            return Optional.empty();
+        }
+        return archiver;
     }
 
     /// Returns whether the last scan found no usable snapshot for the newest archived changes, and

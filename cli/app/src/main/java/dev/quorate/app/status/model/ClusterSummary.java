@@ -14,10 +14,14 @@ public record ClusterSummary(
         Optional<String> version,
         Optional<Long> revision) {
     public static ClusterSummary of(ClusterStatus status) {
+        Optional<Integer> members = Optional.empty();
+        if (!status.clusterId().isEmpty()) {
+            members = Optional.of(status.members().size());
+        }
         return new ClusterSummary(
                 status.name(),
                 status.health().name(),
-                Optional.of(status.members().size()).filter(_ -> !status.clusterId().isEmpty()),
+                members,
                 Optional.of(status.etcdVersion()),
                 status.revision());
     }

@@ -167,13 +167,15 @@ public record Incident(
                         .flatMap(each -> each.remedy().stream())
                         .collect(Remedy.inOrder())
                         .ifAny();
-        return new Incident(
-                List.copyOf(group),
-                summary,
-                context.filter(_ -> members).map(known -> impact(group, known.view())),
-                context.filter(_ -> members || group.stream().anyMatch(Condition::concernsBackups))
-                        .map(known -> known.recovery().restorable()),
-                next);
+        Optional<String> impact = Optional.empty();
+        if (members) {
+            impact = context.map(known -> impact(group, known.view()));
+        }
+        Optional<String> coverage = Optional.empty();
+        if (members || group.stream().anyMatch(Condition::concernsBackups)) {
+            coverage = context.map(known -> known.recovery().restorable());
+        }
+        return new Incident(List.copyOf(group), summary, impact, coverage, next);
     }
 
     private static String headline(Condition condition) {

@@ -102,6 +102,17 @@ public record MemberStatus(
                 response.isEmpty()
                         && (observed == MemberView.State.UNRESPONSIVE
                                 || host.filter(at -> !at.reachable()).isPresent());
+        Optional<String> peerUrl = host.map(each -> each.spec().peerUrl());
+        if (peerUrl.isEmpty() && view.hosts().isEmpty()) {
+            peerUrl = member.flatMap(listed -> listed.member().peerUrls().stream().findFirst());
+        }
+        Optional<String> problem = host.flatMap(HostView::exitCause).map(HostView.ExitCause::text);
+        if (problem.isEmpty() && silent) {
+            problem = host.flatMap(HostView::probeError);
+        }
+        if (problem.isEmpty() && response.isEmpty()) {
+            problem = external.map(EndpointView::problem);
+        }
         return new MemberStatus(
                 name,
                 id.map(Object::toString).orElse(""),
@@ -113,11 +124,7 @@ public record MemberStatus(
                 response.map(Answered::version),
                 host.map(each -> each.spec().clientUrl())
                         .or(() -> external.map(at -> at.url().toString())),
-                host.map(each -> each.spec().peerUrl())
-                        .or(() ->
-                                member.filter(_ -> view.hosts().isEmpty())
-                                        .flatMap(listed ->
-                                                listed.member().peerUrls().stream().findFirst())),
+                peerUrl,
                 response.map(Answered::dbSize),
                 response.map(Answered::dbSizeInUse),
                 new Raft(
@@ -125,12 +132,7 @@ public record MemberStatus(
                         response.map(Answered::raftIndex),
                         response.map(Answered::appliedIndex)),
                 response.map(Answered::alarms).orElse(List.of()),
-                host.flatMap(HostView::exitCause)
-                        .map(HostView.ExitCause::text)
-                        .or(() -> host.filter(_ -> silent).flatMap(HostView::probeError))
-                        .or(() ->
-                                external.filter(_ -> response.isEmpty())
-                                        .map(EndpointView::problem)),
+                problem,
                 response.map(answer -> Math.max(0, view.appliedIndexMax() - answer.appliedIndex())),
                 host.flatMap(HostView::runningSince)
                         .map(start -> Duration.between(start, view.at())));

@@ -15,8 +15,10 @@ import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Chooses the commands for an outage or an unhealthy member.
@@ -92,18 +94,20 @@ final class MemberRemedies {
     }
 
     static Optional<ProbeResult.NoResponse> refusal(ClusterView view, MemberStatus member) {
-        return member.clientUrl()
-                .filter(_ -> !member.responded())
-                .map(view.probes()::get)
-                .flatMap(ProbeResult::refusal);
+        if (member.responded()) {
+            return Optional.empty();
+        }
+        return member.clientUrl().map(view.probes()::get).flatMap(ProbeResult::refusal);
     }
 
     /// Returns the steps that restore access, if a member's etcd or host answers but cannot be
     /// used.
     private static Optional<Remedy> accessRemedy(
             ClusterSpec spec, ClusterView view, MemberStatus member) {
+        if (member.responded()) {
+            return Optional.empty();
+        }
         return view.host(member.host())
-                .filter(_ -> !member.responded())
                 .flatMap(HostView::sshRemedy)
                 .or(() -> refusal(view, member).map(found -> accessRemedy(spec, found)));
     }
@@ -121,32 +125,34 @@ final class MemberRemedies {
                     : AccessDenied.remedy(spec.name());
         }
         var external = spec.requireExternal();
-        var files =
-                tls
-                        ? Stream.concat(
-                                external.caFile().stream(),
-                                external.client().stream()
-                                        .flatMap(client ->
-                                                Stream.of(client.certFile(), client.keyFile())))
-                        : external.login().stream()
-                                .map(ExternalSpec.Login::passwordFile)
-                                .filter(_ -> refusal.kind() == EtcdException.Kind.DENIED);
-        var update =
-                external.refreshCommand(spec.name())
-                        .filter(_ -> tls)
-                        .or(() ->
-                                files.map(Object::toString)
-                                        .reduce((one, other) -> one + ", " + other)
-                                        .map("put etcd's current credentials into "::concat)
-                                        .map(Remedy::check));
-        return update.orElse(Remedy.NONE)
-                .then(
-                        Subcommand.CLUSTER_APPLY
-                                .on(spec.name())
-                                .with("-f", "COPY")
-                                .comment(
-                                        "if a copy of the spec needs other endpoints, TLS files or"
-                                                + " a login"));
+        Remedy update = Remedy.NONE;
+        if (tls) {
+            Stream<Path> files =
+                    Stream.concat(
+                            external.caFile().stream(),
+                            external.client().stream()
+                                    .flatMap(client ->
+                                            Stream.of(client.certFile(), client.keyFile())));
+            update = external.refreshCommand(spec.name()).orElseGet(() -> updateCredentials(files));
+        } else if (refusal.kind() == EtcdException.Kind.DENIED) {
+            update =
+                    updateCredentials(
+                            external.login().stream().map(ExternalSpec.Login::passwordFile));
+        }
+        return update.then(
+                Subcommand.CLUSTER_APPLY
+                        .on(spec.name())
+                        .with("-f", "COPY")
+                        .comment(
+                                "if a copy of the spec needs other endpoints, TLS files or"
+                                        + " a login"));
+    }
+
+    private static Remedy updateCredentials(Stream<Path> files) {
+        String names = files.map(Path::toString).collect(Collectors.joining(", "));
+        return names.isEmpty()
+                ? Remedy.NONE
+                : Remedy.check("put etcd's current credentials into " + names);
     }
 
     private static Remedy inspectCommand(String cluster, ClusterView view, MemberStatus member) {
