@@ -4,7 +4,7 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.Quorate;

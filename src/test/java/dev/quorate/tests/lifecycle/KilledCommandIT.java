@@ -2,7 +2,7 @@ package dev.quorate.tests.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.Leftovers;
 import dev.quorate.tests.fixture.ManagedCluster;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ManagedCluster;

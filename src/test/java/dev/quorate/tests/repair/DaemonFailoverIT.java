@@ -2,7 +2,7 @@ package dev.quorate.tests.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;

@@ -3,7 +3,7 @@ package dev.quorate.tests.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.Disk;
 import dev.quorate.tests.fixture.EtcdTestBinaries;

@@ -7,8 +7,8 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import dev.quorate.Failure;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;

@@ -3,7 +3,7 @@ package dev.quorate.tests.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.tests.fixture.BusyProcessors;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.FaultyProxy.Action;

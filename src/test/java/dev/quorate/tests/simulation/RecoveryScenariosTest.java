@@ -2,7 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Site;
 

@@ -2,8 +2,8 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.json.RemedyJson;
 import dev.quorate.manager.simulation.ModelProgram;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.tests.fixture.Directories;

@@ -2,7 +2,7 @@ package dev.quorate.tests.ssh;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.TestHost;

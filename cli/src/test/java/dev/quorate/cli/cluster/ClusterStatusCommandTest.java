@@ -9,7 +9,7 @@ import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.startup.TrainingCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.HostFacts;
-import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.TestPorts;

@@ -1,8 +1,9 @@
-package dev.quorate.manager.json;
+package dev.quorate.manager.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Remedy;
+import dev.quorate.manager.json.JsonFormat;
 
 import tools.jackson.databind.JsonNode;
 
