@@ -64,7 +64,8 @@ class EventRecorderTest {
         events().healthy("3/3 members healthy", AT.plusSeconds(9));
 
         assertThat(state.eventLog().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
-        assertThat(state.reconcileStatus().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.reconcileStatus().orElseThrow().kind())
+                .isEqualTo(ReconcileStatus.Kind.HEALTHY);
     }
 
     /// A power loss can corrupt the status file, which must not stop the daemon.
@@ -76,7 +77,8 @@ class EventRecorderTest {
 
         events().healthy("3/3 members healthy", AT.plusSeconds(9));
 
-        assertThat(state.reconcileStatus().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.reconcileStatus().orElseThrow().kind())
+                .isEqualTo(ReconcileStatus.Kind.HEALTHY);
         assertThat(state.eventLog().entries()).containsExactly(PAUSED.ended(AT.plusSeconds(9)));
     }
 
@@ -142,7 +144,8 @@ class EventRecorderTest {
 
         events.healthy("3/3 members healthy", AT.plusSeconds(64));
 
-        assertThat(state.reconcileStatus().orElseThrow().kind()).isEqualTo("healthy");
+        assertThat(state.reconcileStatus().orElseThrow().kind())
+                .isEqualTo(ReconcileStatus.Kind.HEALTHY);
         assertThat(state.eventLog().entries())
                 .containsExactly(
                         ClusterEvent.of(AT, "wait", "waiting for c-2 to become healthy", "daemon")

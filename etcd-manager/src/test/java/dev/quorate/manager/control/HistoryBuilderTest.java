@@ -176,7 +176,7 @@ class HistoryBuilderTest {
         successor.intent(promote, "it has caught up", AT);
         successor.done(promote, Map.of(), AT);
 
-        overtaken.failed(ADD, "the member list has changed", AT);
+        overtaken.failed(ADD, JournalEntry.Outcome.FAILED, "the member list has changed", AT);
 
         var fold = JournalSummary.of(journal.operations());
         assertThat(fold.joins()).extracting(Join::member).containsExactly("c-5");

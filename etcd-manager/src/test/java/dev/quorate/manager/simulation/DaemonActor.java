@@ -124,8 +124,8 @@ record DaemonActor(
             return 0;
         }
         return switch (note.kind()) {
-            case "healthy" -> HEALTHY_SLEEP_MAX;
-            case "refused" -> world.stateDirectory().conditions().isEmpty() ? REFUSED_SLEEP_MAX : 0;
+            case HEALTHY -> HEALTHY_SLEEP_MAX;
+            case REFUSED -> world.stateDirectory().conditions().isEmpty() ? REFUSED_SLEEP_MAX : 0;
             default -> 0;
         };
     }

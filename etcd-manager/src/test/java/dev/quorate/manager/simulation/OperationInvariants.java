@@ -5,6 +5,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.ReconcileStatus;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -158,7 +159,7 @@ final class OperationInvariants {
     /// Checks that the daemon does not report a healthy cluster while an alarm blocks writes.
     void afterRound(SimulatedProcess program) {
         var note = world.stateDirectory().status();
-        if (note == null || !note.kind().equals("healthy")) {
+        if (note == null || !note.kind().equals(ReconcileStatus.Kind.HEALTHY)) {
             return;
         }
         for (var alarm : world.alarms()) {

@@ -139,7 +139,7 @@ final class RecoveryPhase {
     private void readRefusal() {
         var note = status();
         if (note == null
-                || !note.kind().equals("refused")
+                || !note.kind().equals(ReconcileStatus.Kind.REFUSED)
                 || world.now() - lastCommandAt < COMMAND_INTERVAL
                 || Duration.between(note.since(), world.wall()).abs().compareTo(READ_AFTER) < 0) {
             return;

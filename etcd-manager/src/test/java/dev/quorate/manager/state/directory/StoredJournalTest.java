@@ -119,7 +119,12 @@ class StoredJournalTest {
     @Test
     void ignoresLineTornAtAnyByte() throws IOException {
         var stop = new PlanStep.StopMember("h1", "c-1");
-        begin("1-heal").failed(stop, "aucun espace disponible sur le périphérique", AT);
+        begin("1-heal")
+                .failed(
+                        stop,
+                        JournalEntry.Outcome.FAILED,
+                        "aucun espace disponible sur le périphérique",
+                        AT);
         var file = directory.resolve("1-heal.jsonl");
         var whole = Files.readAllBytes(file);
         var first = new String(whole, StandardCharsets.ISO_8859_1).indexOf('\n') + 1;
