@@ -26,7 +26,6 @@
         <module>restore</module>
         <module>cli/app</module>
         <module>cli/daemon</module>
-        <module>cli/picocli</module>
         <module>cli</module>
         <module>src/test</module>
     </modules>
@@ -53,6 +52,8 @@
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <jetcd.version>0.8.7</jetcd.version>
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
+        <!-- The version that jetcd depends on. -->
+        <vertx.version>5.1.2</vertx.version>
         <jte.version>3.2.5</jte.version>
         <htmx.version>2.0.10</htmx.version>
         <jspecify.version>1.0.0</jspecify.version>
@@ -213,6 +214,16 @@
                 <groupId>io.etcd</groupId>
                 <artifactId>jetcd-core</artifactId>
                 <version>${jetcd.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.vertx</groupId>
+                <artifactId>vertx-core</artifactId>
+                <version>${vertx.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>info.picocli</groupId>
+                <artifactId>picocli</artifactId>
+                <version>${picocli.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.etcd</groupId>

@@ -6,7 +6,7 @@ updates:
     groups:
       # These libraries must agree on the versions of Netty and protobuf.
       grpc:
-        patterns: ["io.grpc:*", "io.netty:*", "io.etcd:*", "com.google.protobuf:*"]
+        patterns: ["io.grpc:*", "io.netty:*", "io.etcd:*", "io.vertx:*", "com.google.protobuf:*"]
       others:
         update-types: [minor, patch]
   - package-ecosystem: github-actions

@@ -19,9 +19,8 @@
             <version>${project.version}</version>
         </dependency>
         <dependency>
-            <groupId>dev.quorate</groupId>
-            <artifactId>quorate-picocli</artifactId>
-            <version>${project.version}</version>
+            <groupId>info.picocli</groupId>
+            <artifactId>picocli</artifactId>
         </dependency>
         <dependency>
             <groupId>org.slf4j</groupId>
@@ -186,15 +185,6 @@
                 <release.maintainer/>
                 <release.url/>
             </properties>
-            <dependencies>
-                <!-- quorate-picocli contains this library, so the bill of materials and the licenses must list it. -->
-                <dependency>
-                    <groupId>info.picocli</groupId>
-                    <artifactId>picocli</artifactId>
-                    <version>${picocli.version}</version>
-                    <scope>provided</scope>
-                </dependency>
-            </dependencies>
             <build>
                 <plugins>
                     <plugin>

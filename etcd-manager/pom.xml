@@ -42,15 +42,11 @@
             <groupId>com.google.protobuf</groupId>
             <artifactId>protobuf-java</artifactId>
         </dependency>
-        <!-- Key-value, lease and lock client. Those APIs do not use the excluded artifacts. -->
+        <!-- Key-value, lease and lock client. Neither those APIs nor the daemon's Vert.x server use the excluded artifacts. -->
         <dependency>
             <groupId>io.etcd</groupId>
             <artifactId>jetcd-core</artifactId>
             <exclusions>
-                <exclusion>
-                    <groupId>io.netty</groupId>
-                    <artifactId>netty-codec-classes-quic</artifactId>
-                </exclusion>
                 <exclusion>
                     <groupId>io.netty</groupId>
                     <artifactId>netty-codec-http3</artifactId>

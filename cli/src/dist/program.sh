@@ -37,7 +37,7 @@ install_program() {
 install_runtime() {
     # jcmd is included so that operators can take a thread dump.
     "$java_home/bin/jlink" --output "$1/runtime" --no-header-files --no-man-pages \
-        --add-modules java.se,jdk.httpserver,jdk.jcmd,jdk.management,jdk.net,jdk.unsupported
+        --add-modules java.se,jdk.jcmd,jdk.management,jdk.net,jdk.unsupported
     # The launcher names its startup cache after the Java build, which jlink does not record.
     grep -E '^(IMPLEMENTOR_VERSION|JAVA_RUNTIME_VERSION)=' "$java_home/release" >>"$1/runtime/release"
     # jlink copies the build machine's CAs. Quorate reads those of the machine where it runs.

@@ -168,6 +168,12 @@ public final class Tls {
                 .getSocketFactory();
     }
 
+    /// Returns a context from PEM files for a server that requests no client certificates.
+    public static SSLContext serverContext(Path certificate, Path key) throws IOException {
+        return context(
+                List.of(keyManager(certificate, key)), trustManager(certificates(certificate)));
+    }
+
     /// Returns a client context from PEM text.
     ///
     /// @param source the file that errors name

@@ -77,7 +77,7 @@ final class ArchitectureRules {
     static final Map<String, List<String>> LIBRARIES =
             Map.ofEntries(
                     entry("io.grpc", List.of("manager.etcd.grpc", "manager.etcd.proto")),
-                    entry("io.netty", List.of("manager.etcd.grpc")),
+                    entry("io.netty", List.of("manager.etcd.grpc", "web")),
                     entry("io.etcd", List.of("manager.etcd.grpc")),
                     entry(
                             "com.google.protobuf",
@@ -107,7 +107,7 @@ final class ArchitectureRules {
                     entry("org.HdrHistogram", List.of("app.maintenance")),
                     entry("ch.qos.logback", List.of("daemon")),
                     entry("io.prometheus", List.of("daemon.metrics")),
-                    entry("com.sun.net.httpserver", List.of("web")),
+                    entry("io.vertx", List.of("web")),
                     entry("picocli", List.of("cli")));
 
     private ArchitectureRules() {}

@@ -215,9 +215,7 @@ class DocumentationTest {
                 Stream.of("cli/bin/quorate", "src/test/run", ".ci/run")
                         .map(repository.root()::resolve);
         Stream<Path> poms =
-                Stream.concat(
-                                Repository.MODULES.keySet().stream(),
-                                Stream.of(".", "cli/picocli", "src/test"))
+                Stream.concat(Repository.MODULES.keySet().stream(), Stream.of(".", "src/test"))
                         .map(module -> repository.root().resolve(module).resolve("pom.xml"));
         return Stream.of(repository.sources().stream(), scripts, poms, pages().stream())
                 .flatMap(files -> files)

@@ -20,8 +20,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 
 /// Tests the daemon's metrics and health endpoints.
@@ -103,6 +105,24 @@ class MetricsIT {
         first.kill();
         await("the standby takes over", () -> get("/readyz").statusCode() == 200);
         assertThat(scrape()).contains("quorate_daemon_leader 1.0");
+    }
+
+    @Test
+    void onlyTheServerLoadsVertx(@TempDir Path directory) throws Exception {
+        quorate.succeed("cluster", "create", "light", "--local", "1");
+        Path log = directory.resolve("classes.log");
+        var logClasses = List.of("env", "QUORATE_JAVA_OPTS=-Xlog:class+load:file=" + log);
+
+        for (String command : List.of("--help", "member list -c light")) {
+            quorate.startThrough(logClasses, command.split(" ")).await().expect(0);
+            assertThat(Files.readAllLines(log))
+                    .as(command)
+                    .noneMatch(line -> line.contains(" io.vertx."));
+        }
+
+        quorate.startThrough(logClasses, "daemon", "run", "--listen", address());
+        await("healthy", () -> get("/healthz").statusCode() == 200);
+        assertThat(Files.readAllLines(log)).anyMatch(line -> line.contains(" io.vertx."));
     }
 
     private String address() {

@@ -14,7 +14,8 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 
 /// The certificate of the HTTP server. It is read again when its files change, so that a renewal
 /// needs no restart.
@@ -26,7 +27,7 @@ public final class ServerCertificate {
     private List<StateStamp> stamps = List.of();
     private volatile Loaded loaded;
 
-    private record Loaded(X509Certificate leaf, SSLSocketFactory sockets) {}
+    private record Loaded(X509Certificate leaf, SSLContext context) {}
 
     private ServerCertificate(Path certificate, Path key) throws IOException {
         this.certificate = certificate;
@@ -57,11 +58,11 @@ public final class ServerCertificate {
                     certificate + " has no subject alternative name",
                     "use a certificate for the name of this machine");
         }
-        // The server requests no client certificates, so the trusted file does not matter.
-        return new Loaded(leaf, Tls.socketFactory(certificate, certificate, key));
+        return new Loaded(leaf, Tls.serverContext(certificate, key));
     }
 
-    synchronized SSLSocketFactory sockets() {
+    /// Returns the server side of a new TLS connection.
+    synchronized SSLEngine newEngine() {
         try {
             var current = List.of(StateStamp.of(certificate), StateStamp.of(key));
             if (!current.equals(stamps)) {
@@ -74,7 +75,9 @@ public final class ServerCertificate {
                             "cannot reload the TLS certificate, keeping the previous one: {}",
                             unusable.getMessage());
         }
-        return loaded.sockets();
+        SSLEngine engine = loaded.context().createSSLEngine();
+        engine.setUseClientMode(false);
+        return engine;
     }
 
     boolean covers(String host) {

@@ -1,12 +1,21 @@
 package dev.quorate.web;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.ErrorResult;
 import dev.quorate.app.Errors;
+
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.net.SocketAddress;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,21 +23,27 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 
 /// The daemon's only HTTP server. It answers GET and HEAD requests.
+///
+/// One Vert.x event loop reads and writes all connections. Each request is computed on its own
+/// virtual thread, so a slow page delays no health probe.
 public final class WebServer implements AutoCloseable {
     static final int MAX_CONNECTIONS = 128;
 
-    /// Includes the handler's time, so it must exceed the 120s that a page waits for a restore
-    /// plan.
-    static final int RESPONSE_SECONDS = 150;
+    /// Applies to the request line, and separately to all headers together.
+    static final int MAX_HEADER_BYTES = 8192;
 
     private static final Logger LOG = LoggerFactory.getLogger(WebServer.class);
     private static final Map<String, String> HEADERS =
@@ -49,19 +64,15 @@ public final class WebServer implements AutoCloseable {
                     "DENY");
 
     static {
-        // The JDK's server reads these once. Without limits, an incomplete request stays open
-        // forever.
-        System.setProperty("sun.net.httpserver.maxReqTime", "5");
-        System.setProperty("sun.net.httpserver.maxRspTime", Integer.toString(RESPONSE_SECONDS));
-        // The relay enforces the limit. The server notices a closed connection only later.
-        System.setProperty("jdk.httpserver.maxConnections", Integer.toString(16 * MAX_CONNECTIONS));
-        System.setProperty("sun.net.httpserver.nodelay", "true");
+        // The server resolves no names, so the build omits Netty's DNS client.
+        System.setProperty("vertx.disableDnsResolver", "true");
     }
 
     private final InetSocketAddress requested;
     private final Routes routes;
     private final HttpServer server;
-    private final HttpRelay relay;
+    private final ClientConnections connections;
+    private final Vertx vertx = Vertx.vertx(vertxOptions());
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /// The content of the server.
@@ -75,27 +86,62 @@ public final class WebServer implements AutoCloseable {
     /// @param address port 0 selects a free port
     /// @throws IOException if the address cannot be bound
     public WebServer(InetSocketAddress address, Routes routes) throws IOException {
+        this(address, routes, ClientConnections.Timeouts.DEFAULT);
+    }
+
+    WebServer(InetSocketAddress address, Routes routes, ClientConnections.Timeouts timeouts)
+            throws IOException {
         this.requested = address;
         this.routes = routes;
+        connections = new ClientConnections(timeouts, routes.access().certificate());
         server =
-                HttpServer.create(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        MAX_CONNECTIONS);
-        server.setExecutor(threads);
-        server.createContext("/", this::handle);
+                vertx.createHttpServer(serverOptions())
+                        .connectionHandler(connections::admit)
+                        .requestHandler(this::handle)
+                        .exceptionHandler(problem ->
+                                LOG.atDebug().log("connection ended: {}", problem.toString()));
         try {
-            relay = new HttpRelay(address, server.getAddress(), routes.access().certificate());
-        } catch (IOException taken) {
-            // The JDK closes the selector only if the server has run.
-            server.start();
-            server.stop(0);
-            throw taken;
+            join(server.listen(SocketAddress.inetSocketAddress(address)));
+        } catch (CompletionException failed) {
+            close();
+            if (failed.getCause() instanceof IOException unavailable) {
+                throw unavailable;
+            }
+            throw failed;
         }
-        server.start();
+    }
+
+    private static VertxOptions vertxOptions() {
+        // Vert.x would create a cache in the temporary directory, which may be read-only.
+        var noCache =
+                new FileSystemOptions()
+                        .setClassPathResolvingEnabled(false)
+                        .setFileCachingEnabled(false);
+        return new VertxOptions()
+                .setEventLoopPoolSize(1)
+                .setUseDaemonThread(true)
+                // On an overloaded machine, Vert.x would log a stack trace every second.
+                .setMaxEventLoopExecuteTime(Long.MAX_VALUE)
+                .setFileSystemOptions(noCache);
+    }
+
+    private static HttpServerOptions serverOptions() {
+        return new HttpServerOptions()
+                .setMaxInitialLineLength(MAX_HEADER_BYTES)
+                .setMaxHeaderSize(MAX_HEADER_BYTES)
+                // To detect HTTP/2, Vert.x would report a connection only after its first bytes.
+                .setHttp2ClearTextEnabled(false)
+                .setPerFrameWebSocketCompressionSupported(false)
+                .setPerMessageWebSocketCompressionSupported(false);
+    }
+
+    /// Unlike `Future.await`, also waits on an interrupted thread.
+    private static void join(Future<?> future) {
+        future.toCompletionStage().toCompletableFuture().join();
     }
 
     public InetSocketAddress address() {
-        return new InetSocketAddress(requested.getAddress(), relay.port());
+        return new InetSocketAddress(requested.getAddress(), server.actualPort());
     }
 
     /// Returns the URL of the dashboard, or empty if no request could pass the access control.
@@ -107,8 +153,10 @@ public final class WebServer implements AutoCloseable {
             return Optional.of("https://" + Text.hostPort(secure.get(), port));
         }
         var local = bound.isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound;
-        return Optional.of("http://" + Text.hostPort(local.getHostAddress(), port))
-                .filter(_ -> local.isLoopbackAddress());
+        if (!local.isLoopbackAddress()) {
+            return Optional.empty();
+        }
+        return Optional.of("http://" + Text.hostPort(local.getHostAddress(), port));
     }
 
     /// Prefers the name given with `--listen`. A wildcard certificate names no machine.
@@ -122,32 +170,56 @@ public final class WebServer implements AutoCloseable {
                 .findFirst();
     }
 
-    private void handle(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            var headers = new HashMap<String, String>();
-            exchange.getRequestHeaders()
-                    .forEach((name, values) ->
-                            headers.put(name.toLowerCase(Locale.ROOT), values.getFirst()));
-            var request = Request.of(exchange.getRequestURI(), headers);
-            var response =
-                    relay.serve(
-                            exchange.getRemoteAddress(),
-                            transport -> respond(exchange, request, transport));
-            HEADERS.forEach(exchange.getResponseHeaders()::set);
-            response.headers().forEach(exchange.getResponseHeaders()::set);
-            exchange.getResponseHeaders().set("Content-Type", response.contentType());
-            if (exchange.getRequestMethod().equals("HEAD") || response.body().length == 0) {
-                exchange.sendResponseHeaders(response.status(), -1);
-            } else {
-                exchange.sendResponseHeaders(response.status(), response.body().length);
-                exchange.getResponseBody().write(response.body());
-            }
-        }
+    private void handle(HttpServerRequest received) {
+        connections.answer(
+                received.connection(),
+                compute(received),
+                response -> send(response, received.response()));
     }
 
-    private Response respond(HttpExchange exchange, Request request, Transport transport) {
-        var head = exchange.getRequestMethod().equals("HEAD");
-        if (!head && !exchange.getRequestMethod().equals("GET")) {
+    private Future<Response> compute(HttpServerRequest received) {
+        Request request;
+        try {
+            request = parse(received);
+        } catch (URISyntaxException malformed) {
+            return Future.succeededFuture(Response.text(400, "malformed URL"));
+        }
+        HttpMethod method = received.method();
+        Transport transport = transport(received);
+        return Future.fromCompletionStage(
+                        CompletableFuture.supplyAsync(
+                                () -> respond(method, request, transport), threads),
+                        vertx.getOrCreateContext())
+                .onFailure(problem -> logFailure(request, problem));
+    }
+
+    private static Request parse(HttpServerRequest received) throws URISyntaxException {
+        var headers = new HashMap<String, String>();
+        for (Map.Entry<String, String> header : received.headers()) {
+            headers.putIfAbsent(header.getKey().toLowerCase(Locale.ROOT), header.getValue());
+        }
+        return Request.of(new URI(received.uri()), headers);
+    }
+
+    private static Transport transport(HttpServerRequest received) {
+        if (received.isSSL()) {
+            return Transport.TLS;
+        }
+        return Transport.plain(InetAddress.ofLiteral(received.remoteAddress().hostAddress()));
+    }
+
+    /// Vert.x omits the body for a HEAD request.
+    private static Future<Void> send(Response response, HttpServerResponse output) {
+        HEADERS.forEach(output::putHeader);
+        response.headers().forEach(output::putHeader);
+        return output.setStatusCode(response.status())
+                .putHeader("Content-Type", response.contentType())
+                .end(Buffer.buffer(response.body()));
+    }
+
+    private Response respond(HttpMethod method, Request request, Transport transport) {
+        boolean head = method.equals(HttpMethod.HEAD);
+        if (!head && !method.equals(HttpMethod.GET)) {
             return Response.text(405, "method not allowed").withHeader("Allow", "GET, HEAD");
         }
         try {
@@ -157,15 +229,16 @@ public final class WebServer implements AutoCloseable {
                     : routes.access().handle(request, head, transport, routes.restricted());
         } catch (IOException | InterruptedException | RuntimeException problem) {
             if (!(problem instanceof OperatorException)) {
-                LOG.atWarn()
-                        .setCause(problem)
-                        .log(
-                                "cannot serve {}: {}",
-                                Text.printable(request.path()),
-                                problem.toString());
+                logFailure(request, problem);
             }
             return error(request, Errors.toOperatorException(problem));
         }
+    }
+
+    private static void logFailure(Request request, Throwable problem) {
+        LOG.atWarn()
+                .setCause(problem)
+                .log("cannot serve {}: {}", Text.printable(request.path()), problem.toString());
     }
 
     private static Response error(Request request, OperatorException error) {
@@ -185,8 +258,7 @@ public final class WebServer implements AutoCloseable {
     /// Does not wait for requests, because one may be waiting for a backup store that hangs.
     @Override
     public void close() {
-        relay.close();
-        server.stop(0);
+        join(vertx.close());
         threads.shutdownNow();
     }
 }
