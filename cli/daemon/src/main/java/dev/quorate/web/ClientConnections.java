@@ -1,5 +1,6 @@
 package dev.quorate.web;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -29,6 +30,9 @@ import java.util.function.Function;
 /// queues pipelined requests, and delays a close until the client has read the response. This class
 /// therefore works on the Netty channel.
 final class ClientConnections {
+    /// A header of two bytes takes over 100 bytes of heap, so the size limit is not sufficient.
+    private static final int MAX_REQUEST_LINES = 128;
+
     private final Timeouts timeouts;
     private final Optional<ServerCertificate> certificate;
 
@@ -68,6 +72,7 @@ final class ClientConnections {
         // Clients such as netcat close their output before they read the response.
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline().addBefore(vertxHandler.name(), "limits", slot);
+        channel.pipeline().addFirst(new LineLimit(slot));
         certificate.ifPresent(present -> channel.pipeline().addFirst(new TlsDetector(present)));
         connection.closeHandler(_ -> slot.close());
         slot.closeAfter(timeouts.firstRequest());
@@ -97,12 +102,38 @@ final class ClientConnections {
                 .onComplete(_ -> slot.awaitNextRequest(), _ -> slot.close());
     }
 
+    /// Counts the lines of a request after decryption and before decoding.
+    private static final class LineLimit extends ChannelInboundHandlerAdapter {
+        private final Slot slot;
+
+        LineLimit(Slot slot) {
+            this.slot = slot;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            var bytes = (ByteBuf) message;
+            for (int i = bytes.readerIndex(); i < bytes.writerIndex(); i++) {
+                if (bytes.getByte(i) == '\n') {
+                    slot.requestLines++;
+                }
+            }
+            if (slot.requestLines > MAX_REQUEST_LINES) {
+                bytes.release();
+                slot.close();
+            } else {
+                context.fireChannelRead(bytes);
+            }
+        }
+    }
+
     /// The state of one connection. It sees each decoded request before Vert.x does.
     private final class Slot extends ChannelInboundHandlerAdapter {
         private final HttpConnection connection;
         private final Channel channel;
         private Phase phase = Phase.RECEIVING;
         private boolean inputClosed;
+        private int requestLines;
         private @Nullable ScheduledFuture<?> timeout;
 
         Slot(HttpConnection connection, Channel channel) {
@@ -147,6 +178,7 @@ final class ClientConnections {
         }
 
         void awaitNextRequest() {
+            requestLines = 0;
             phase = Phase.RECEIVING;
             if (inputClosed || !channel.isOpen()) {
                 close();

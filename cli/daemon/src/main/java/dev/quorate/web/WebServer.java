@@ -72,7 +72,8 @@ public final class WebServer implements AutoCloseable {
     private final Routes routes;
     private final HttpServer server;
     private final ClientConnections connections;
-    private final Vertx vertx = Vertx.vertx(vertxOptions());
+    private final Vertx vertx =
+            Vertx.builder().with(vertxOptions()).withTransport(new SingleLoopTransport()).build();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
     /// The content of the server.
@@ -129,6 +130,8 @@ public final class WebServer implements AutoCloseable {
         return new HttpServerOptions()
                 .setMaxInitialLineLength(MAX_HEADER_BYTES)
                 .setMaxHeaderSize(MAX_HEADER_BYTES)
+                // After a flood, a probe would wait behind thousands of queued connections.
+                .setAcceptBacklog(MAX_CONNECTIONS)
                 // To detect HTTP/2, Vert.x would report a connection only after its first bytes.
                 .setHttp2ClearTextEnabled(false)
                 .setPerFrameWebSocketCompressionSupported(false)

@@ -106,7 +106,7 @@ class ConnectionLimitsTest {
         try (Socket client =
                 Tls.socketFactory(pair.trustedFile(), pair.certificateFile(), pair.keyFile())
                         .createSocket(connect(""), "localhost", 0, true)) {
-            write(client, UNFINISHED_HEADER + "a\r\nX-Padding: ".repeat(800));
+            write(client, UNFINISHED_HEADER + ("a".repeat(1000) + "\r\nX-Padding: ").repeat(9));
             assertThat(readUntilClosed(client)).contains(" 431 ");
         }
     }
@@ -122,6 +122,14 @@ class ConnectionLimitsTest {
         assertThat(get("/healthz")).endsWith("ok\n");
         assertThat(readUntilClosed(clients.getFirst())).isEmpty();
         assertThat(staysOpen(clients.get(1))).isTrue();
+    }
+
+    @Test
+    void disconnectsAClientThatSendsManySmallHeaders() throws IOException {
+        serve(NO_TIMEOUTS);
+        readResponse(connect(UNFINISHED_HEADER + "a:\r\n".repeat(100) + "\r\n"));
+
+        assertThat(readUntilClosed(connect(UNFINISHED_HEADER + "a:\r\n".repeat(200)))).isEmpty();
     }
 
     @Test
