@@ -44,6 +44,7 @@
         <bouncycastle.version>1.87</bouncycastle.version>
         <commons-compress.version>1.28.0</commons-compress.version>
         <errorprone.version>2.50.0</errorprone.version>
+        <fabric8.version>8.0.0</fabric8.version>
         <google-java-format.version>2.0.0</google-java-format.version>
         <grpc.version>1.85.1</grpc.version>
         <grpc-generator.version>1.82.0</grpc-generator.version>
@@ -67,7 +68,7 @@
         <protoc.version>3.25.8</protoc.version>
         <quartz.version>2.5.2</quartz.version>
         <s3proxy.version>4.1.0</s3proxy.version>
-        <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+        <snakeyaml-engine.version>3.1.1</snakeyaml-engine.version>
         <slf4j.version>2.0.20</slf4j.version>
         <testcontainers.version>2.0.5</testcontainers.version>
         <jagged.version>1.0.0</jagged.version>

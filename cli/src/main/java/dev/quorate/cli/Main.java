@@ -106,6 +106,7 @@ public final class Main {
         System.setProperty("slf4j.internal.verbosity", "WARN");
         System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.PROXY_PARSER, "off");
         System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.ETCD_RETRIES, "off");
+        System.setProperty("org.slf4j.simpleLogger.log." + DaemonLog.KUBERNETES_CLIENT, "off");
         // Without a handler, gRPC prints no stack trace for each name that does not resolve.
         System.setProperty("java.util.logging.config.file", "/dev/null");
         System.setProperty("slf4j.provider", "org.slf4j.simple.SimpleServiceProvider");

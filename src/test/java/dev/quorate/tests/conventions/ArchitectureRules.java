@@ -96,6 +96,7 @@ final class ArchitectureRules {
                                     "backup.repository",
                                     "backup.foreign")),
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),
+                    entry("io.fabric8", List.of("restore.kubernetes")),
                     entry("org.apache.hc", List.of("backup.store.s3")),
                     entry("org.bouncycastle", List.of("certs", "backup.kubernetes")),
                     entry("com.github.luben.zstd", List.of("backup")),

@@ -63,7 +63,7 @@ final class GuardRules {
                     "DirectoryLock",
                     "EtcdctlCommand",
                     "ExternalCommand",
-                    "Kubeconfig",
+                    "KubeconfigReader",
                     "StateService");
 
     private GuardRules() {}

@@ -414,6 +414,36 @@ class KubeRestoreIT {
     }
 
     @Test
+    void mergesTheFilesInKubeconfigAndLoadsFabric8OnlyForTheApiServer() throws Exception {
+        create("merged", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n");
+        delete("-n", "merged", "configmap/a");
+        var current =
+                JSON.readTree(plane.kubectl("config", "view", "-o", "json"))
+                        .at("/contexts/0/context");
+        var own =
+                Files.writeString(
+                        directory.resolve("own-context"),
+                        "contexts: [{name: own, context: %s}]".formatted(current));
+        var files = own + ":" + plane.kubeconfig();
+
+        assertThat(
+                        fabric8Classes(
+                                files,
+                                "kube restore -c prod configmap/a -n merged --context own --yes"))
+                .isNotEmpty();
+
+        assertThat(get("merged", "configmap/a").at("/metadata/name").asString()).isEqualTo("a");
+        for (var command :
+                List.of(
+                        "kube restore --help",
+                        "kube deleted -c prod",
+                        "member list -c prod",
+                        "backup list -c prod")) {
+            assertThat(fabric8Classes(files, command)).as(command).isEmpty();
+        }
+    }
+
+    @Test
     void reportsForbiddenObjectsAndContinues() throws Exception {
         create(
                 "denied",
@@ -901,5 +931,19 @@ class KubeRestoreIT {
         return restore(
                 (suggested.substring("quorate kube restore -c prod ".length()) + " --yes")
                         .split(" "));
+    }
+
+    /// Runs a command as a process, and returns the classes of fabric8 that it has loaded.
+    private static List<String> fabric8Classes(String kubeconfig, String command) throws Exception {
+        var log = directory.resolve("classes.log");
+        var wrapper =
+                List.of(
+                        "env",
+                        "KUBECONFIG=" + kubeconfig,
+                        "QUORATE_JAVA_OPTS=-Xlog:class+load:file=" + log);
+        quorate.startThrough(wrapper, command.split(" ")).await().expect(0);
+        return Files.readAllLines(log).stream()
+                .filter(line -> line.contains(" io.fabric8."))
+                .toList();
     }
 }

@@ -26,6 +26,9 @@ public final class DaemonLog {
     /// The logger of jetcd's retries. Quorate reports the failed call itself.
     public static final String ETCD_RETRIES = "io.etcd.jetcd.impl";
 
+    /// Warns when a broken WebSocket is closed. Quorate reports the failed call itself.
+    public static final String KUBERNETES_CLIENT = "io.fabric8";
+
     /// Warns about every name that does not resolve. Quorate reports the failed call itself.
     private static final String GRPC_CHANNELS = "io.grpc.internal.ManagedChannelImpl";
 
@@ -54,6 +57,7 @@ public final class DaemonLog {
         root.addAppender(appender);
         context.getLogger(PROXY_PARSER).setLevel(Level.OFF);
         context.getLogger(ETCD_RETRIES).setLevel(Level.OFF);
+        context.getLogger(KUBERNETES_CLIENT).setLevel(Level.OFF);
         context.getLogger(GRPC_CHANNELS).setLevel(Level.ERROR);
         context.getLogger("dev.quorate").setLevel(Level.INFO);
         SLF4JBridgeHandler.removeHandlersForRootLogger();

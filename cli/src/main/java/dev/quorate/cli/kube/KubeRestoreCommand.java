@@ -180,10 +180,7 @@ public final class KubeRestoreCommand extends BaseCommand {
 
     private List<String> options() {
         return Stream.of(
-                        Optional.ofNullable(kubeconfig)
-                                .or(() -> Kubeconfig.locate(environment().variables()))
-                                .map(file -> List.of("--kubeconfig", file.toString()))
-                                .orElse(List.of()),
+                        kubeconfigOption(),
                         context == null ? List.<String>of() : List.of("--context", context),
                         store.arguments(),
                         identity.arguments(),
@@ -192,6 +189,15 @@ public final class KubeRestoreCommand extends BaseCommand {
                         storage.arguments())
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    private List<String> kubeconfigOption() {
+        List<Path> files =
+                kubeconfig == null
+                        ? Kubeconfig.locate(environment().variables())
+                        : List.of(kubeconfig);
+        // The option takes one file. Several come from KUBECONFIG again.
+        return files.size() == 1 ? List.of("--kubeconfig", files.getFirst().toString()) : List.of();
     }
 
     private void printPlan(KubeRestoreService.Result plan) {

@@ -4,6 +4,12 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Waiting;
 
+import io.fabric8.kubernetes.client.RequestConfigBuilder;
+import io.fabric8.kubernetes.client.http.HttpClient;
+import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.http.HttpResponse;
+import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
+
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -11,25 +17,33 @@ import tools.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.net.http.WebSocketHandshakeException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Sends JSON requests to a Kubernetes API server.
+import javax.net.ssl.SSLContext;
+
+/// Sends JSON requests to a Kubernetes API server, through fabric8's HTTP client.
 public final class KubeClient implements AutoCloseable {
     private static final JsonMapper JSON = new JsonMapper();
 
     /// Longer than the 30s that an admission webhook may take.
     public static final Duration TIMEOUT = Duration.ofSeconds(70);
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+
+    /// Load balancers close a connection that is idle for a minute.
+    private static final Duration PING_INTERVAL = Duration.ofSeconds(20);
 
     private volatile Kubeconfig config;
     private final Duration timeout;
@@ -67,12 +81,27 @@ public final class KubeClient implements AutoCloseable {
     public KubeClient(Kubeconfig config, Duration timeout) {
         this.config = config;
         this.timeout = timeout;
-        this.http =
-                HttpClient.newBuilder()
-                        .sslContext(config.tls())
-                        .version(HttpClient.Version.HTTP_1_1)
-                        .connectTimeout(Duration.ofSeconds(10))
-                        .build();
+        this.http = httpClient(config.tls());
+    }
+
+    /// A client from fabric8's `Config` would follow redirects and read Java's trust store.
+    private static HttpClient httpClient(SSLContext tls) {
+        var factory =
+                new JdkHttpClientFactory() {
+                    @Override
+                    protected void additionalConfig(java.net.http.HttpClient.Builder builder) {
+                        builder.sslContext(tls);
+                    }
+                };
+        // By default, fabric8 repeats even a POST that the server may have applied.
+        var noRetries = new RequestConfigBuilder().withRequestRetryBackoffLimit(0).build();
+        HttpClient.Builder builder = factory.newBuilder();
+        return builder.preferHttp11()
+                .proxyType(HttpClient.ProxyType.DIRECT)
+                .connectTimeout(CONNECT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .websocketPingInterval(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+                .tag(noRetries)
+                .build();
     }
 
     /// Returns the UID of `kube-system`, which identifies a cluster; empty if access is denied.
@@ -113,14 +142,8 @@ public final class KubeClient implements AutoCloseable {
     ///
     /// @param method `POST`, `DELETE`, or `PATCH` for a JSON merge patch (RFC 7386)
     public Response send(String method, String path, JsonNode body) throws InterruptedException {
-        return send(
-                request(path)
-                        .header(
-                                "Content-Type",
-                                method.equals("PATCH")
-                                        ? "application/merge-patch+json"
-                                        : "application/json")
-                        .method(method, HttpRequest.BodyPublishers.ofString(body.toString())));
+        var type = method.equals("PATCH") ? "application/merge-patch+json" : "application/json";
+        return send(request(path).method(method, type, body.toString()));
     }
 
     /// Opens a pod's `exec` or `portforward` subresource.
@@ -130,29 +153,13 @@ public final class KubeClient implements AutoCloseable {
             throws IOException, InterruptedException {
         var builder =
                 http.newWebSocketBuilder()
-                        .subprotocols(KubeStream.PROTOCOL)
-                        .connectTimeout(timeout);
+                        .uri(URI.create(config.server() + path))
+                        .subprotocol(KubeStream.PROTOCOL)
+                        .connectTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
         config.token().ifPresent(token -> builder.header("Authorization", "Bearer " + token));
         var stream = new KubeStream(receiver);
-        try {
-            builder.buildAsync(
-                            URI.create(config.server().replaceFirst("https", "wss") + path), stream)
-                    .get();
-            return stream;
-        } catch (ExecutionException failed) {
-            throw new IOException(
-                    failed.getCause() instanceof WebSocketHandshakeException refused
-                            ? "HTTP status %d: %s"
-                                    .formatted(
-                                            refused.getResponse().statusCode(),
-                                            String.valueOf(refused.getResponse().body())
-                                                    .strip()
-                                                    .replaceFirst(
-                                                            "(?s).*\"message\": ?\"(.*?)\",.*",
-                                                            "$1"))
-                            : String.valueOf(failed.getCause()),
-                    failed);
-        }
+        await(builder.buildAsync(stream));
+        return stream;
     }
 
     /// @param strict whether an unknown field is an error instead of a warning
@@ -175,8 +182,9 @@ public final class KubeClient implements AutoCloseable {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(config.server() + path))
-                .timeout(timeout)
+        return http.newHttpRequestBuilder()
+                .uri(config.server() + path)
+                .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .header("Accept", "application/json")
                 .header("User-Agent", "quorate");
     }
@@ -184,7 +192,37 @@ public final class KubeClient implements AutoCloseable {
     private HttpResponse<String> exchange(HttpRequest.Builder request)
             throws IOException, InterruptedException {
         config.token().ifPresent(token -> request.setHeader("Authorization", "Bearer " + token));
-        return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return await(http.sendAsync(request.build(), String.class));
+    }
+
+    private <T> T await(Future<T> answer) throws IOException, InterruptedException {
+        try {
+            // The request's own timeout covers only the headers. The body gets as much again.
+            return answer.get(2 * timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException failed) {
+            throw new IOException(reason(Objects.requireNonNull(failed.getCause())), failed);
+        } catch (TimeoutException late) {
+            throw new IOException(reason(late), late);
+        } finally {
+            answer.cancel(true);
+        }
+    }
+
+    private static String reason(Throwable failure) {
+        // Only the JDK's exception, which fabric8 wraps, has the body of the response.
+        if (failure.getCause() instanceof WebSocketHandshakeException refused) {
+            var body = String.valueOf(refused.getResponse().body()).strip();
+            return "HTTP status %d: %s"
+                    .formatted(
+                            refused.getResponse().statusCode(),
+                            json(body).path("message").asString(body));
+        }
+        if (failure instanceof TimeoutException) {
+            return "request timed out";
+        }
+        // The JDK's client gives a refused connection no message.
+        return Objects.requireNonNullElse(
+                failure.getMessage(), "connection refused, or unknown host");
     }
 
     private Response send(HttpRequest.Builder request) throws InterruptedException {
@@ -192,30 +230,30 @@ public final class KubeClient implements AutoCloseable {
         try (var _ = Waiting.on("the Kubernetes API server")) {
             response = exchange(request);
             // Some tokens last only 15 minutes.
-            if (response.statusCode() == 401 && config.token().isPresent()) {
+            if (response.code() == 401 && config.token().isPresent()) {
                 var renewed = config.source().read();
                 config = renewed.server().equals(config.server()) ? renewed : config;
                 response = exchange(request);
             }
         } catch (IOException failed) {
-            // The JDK's client gives a refused connection no message.
-            throw unavailable(
-                    failed.getMessage() == null
-                            ? "connection refused, or unknown host"
-                            : failed.getMessage());
+            throw unavailable(String.valueOf(failed.getMessage()));
         }
-        if (response.statusCode() == 401) {
+        if (response.code() == 401) {
             throw unavailable("401 Unauthorized");
         }
         var warnings =
-                response.headers().allValues("Warning").stream()
+                response.headers("Warning").stream()
                         .map(text ->
                                 text.replaceFirst("^299 - \"(.*)\"$", "$1").replace("\\\"", "\""))
                         .toList();
+        return new Response(response.code(), json(response.body()), warnings);
+    }
+
+    private static JsonNode json(String body) {
         try {
-            return new Response(response.statusCode(), JSON.readTree(response.body()), warnings);
+            return JSON.readTree(body);
         } catch (JacksonException plainText) {
-            return new Response(response.statusCode(), JSON.missingNode(), warnings);
+            return JSON.missingNode();
         }
     }
 
@@ -231,6 +269,6 @@ public final class KubeClient implements AutoCloseable {
 
     @Override
     public void close() {
-        http.shutdownNow();
+        http.close();
     }
 }

@@ -4,34 +4,32 @@ import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 
-import org.jspecify.annotations.Nullable;
+import io.fabric8.kubernetes.client.http.WebSocket;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.WebSocket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /// The connection of `kubectl exec` or `kubectl port-forward`: a WebSocket on which each message
 /// starts with the number of a channel (`k8s.io/apimachinery/pkg/util/httpstream/wsstream`).
+///
+/// fabric8's own listeners for these streams can lose data without an error (ADR 5).
 public final class KubeStream implements WebSocket.Listener, AutoCloseable {
     static final String PROTOCOL = "v4.channel.k8s.io";
 
     private static final Duration SEND_TIMEOUT = Duration.ofMinutes(2);
 
-    /// Load balancers close a connection that is idle for a minute.
-    private static final Duration PING_INTERVAL = Duration.ofSeconds(20);
+    private static final Duration SEND_POLL_INTERVAL = Duration.ofMillis(1);
+    private static final int NORMAL_CLOSURE = 1000;
 
     private final Receiver receiver;
     private final CompletableFuture<WebSocket> opened = new CompletableFuture<>();
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    private int channel = -1;
 
     /// Receives the bytes of each channel in order. The server waits while it runs.
     public interface Receiver {
@@ -45,30 +43,26 @@ public final class KubeStream implements WebSocket.Listener, AutoCloseable {
     @Override
     public void onOpen(WebSocket socket) {
         opened.complete(socket);
-        socket.request(1);
     }
 
     @Override
-    public @Nullable CompletionStage<?> onBinary(WebSocket socket, ByteBuffer part, boolean last) {
-        if (channel < 0 && part.hasRemaining()) {
-            channel = part.get();
+    public void onMessage(WebSocket socket, ByteBuffer message) {
+        if (!ended.isDone() && message.hasRemaining()) {
+            int channel = message.get();
+            var bytes = new byte[message.remaining()];
+            message.get(bytes);
+            try {
+                receiver.accept(channel, bytes);
+            } catch (IOException | OperatorException failed) {
+                ended.completeExceptionally(failed);
+            }
         }
-        var bytes = new byte[part.remaining()];
-        part.get(bytes);
-        try {
-            receiver.accept(channel, bytes);
-            channel = last ? -1 : channel;
-            socket.request(1);
-        } catch (IOException | OperatorException failed) {
-            ended.completeExceptionally(failed);
-        }
-        return null;
+        socket.request();
     }
 
     @Override
-    public @Nullable CompletionStage<?> onClose(WebSocket socket, int status, String reason) {
+    public void onClose(WebSocket socket, int status, String reason) {
         ended.complete(true);
-        return null;
     }
 
     @Override
@@ -81,33 +75,31 @@ public final class KubeStream implements WebSocket.Listener, AutoCloseable {
         // Servers may reject messages that are larger than those of kubectl.
         var message = new byte[32 * 1024];
         for (int read; !ended.isDone() && (read = in.read(message, 1, message.length - 1)) >= 0; ) {
-            var sent =
-                    opened.join()
-                            .sendBinary(ByteBuffer.wrap(Arrays.copyOf(message, read + 1)), true);
-            if (!await(sent, SEND_TIMEOUT)) {
+            sendMessage(ByteBuffer.wrap(message, 0, read + 1));
+        }
+    }
+
+    /// The socket rejects a message while another is pending, and fabric8 has no callback for that.
+    private void sendMessage(ByteBuffer message) throws IOException, InterruptedException {
+        WebSocket socket = opened.join();
+        if (!socket.send(message)) {
+            throw new IOException("the connection was closed");
+        }
+        var deadline = Deadline.after(SEND_TIMEOUT);
+        while (socket.queueSize() > 0 && !ended.isDone()) {
+            if (deadline.expired()) {
                 throw new IOException("the connection has stalled");
             }
+            Deadline.pause(SEND_POLL_INTERVAL);
         }
     }
 
     /// Waits until the server has closed the connection.
     public void awaitEnd(Duration timeout) throws IOException, InterruptedException {
-        var deadline = Deadline.after(timeout);
-        while (!await(ended, PING_INTERVAL)) {
-            if (deadline.expired()) {
-                throw new IOException("timed out after " + Text.duration(timeout));
-            }
-            var _ = opened.join().sendPing(ByteBuffer.allocate(0));
-        }
-    }
-
-    private static boolean await(CompletableFuture<?> result, Duration timeout)
-            throws IOException, InterruptedException {
         try {
-            result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-            return true;
+            ended.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException _) {
-            return false;
+            throw new IOException("timed out after " + Text.duration(timeout));
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof IOException cause
                     ? cause
@@ -118,6 +110,6 @@ public final class KubeStream implements WebSocket.Listener, AutoCloseable {
     @Override
     public void close() {
         ended.complete(true);
-        opened.join().abort();
+        opened.join().sendClose(NORMAL_CLOSURE, "");
     }
 }

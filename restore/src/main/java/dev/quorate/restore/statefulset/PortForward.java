@@ -17,9 +17,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -37,11 +39,12 @@ public final class PortForward implements Tunnel {
         var internal =
                 ".+\\.svc(\\..*)?|(?!localhost$)([-a-z0-9]+|%s-\\d+\\.[^.]+)(\\.%s)?"
                         .formatted(set.name(), set.namespace());
-        return endpoint.address().matches(internal)
-                && set.kubeconfig()
-                        .or(() -> Kubeconfig.locate(System.getenv()))
-                        .filter(Files::exists)
-                        .isPresent();
+        if (!endpoint.address().matches(internal)) {
+            return false;
+        }
+        List<Path> files =
+                set.kubeconfig().map(List::of).orElseGet(() -> Kubeconfig.locate(System.getenv()));
+        return files.stream().anyMatch(Files::exists);
     }
 
     private static synchronized StatefulSetApi api(StatefulSetSpec set)

@@ -54,6 +54,9 @@ class KubeconfigTest {
                     https://a | token: [secret-token           | invalid YAML
                     https://a | token: secret-token and more   | the token contains invalid characters
                     https://a | token: secret-token, as: admin | as is not supported
+                    https://a | token: [secret-token]          | invalid YAML
+                    https://a | username: secret-token         | username is not supported
+                    https://a | auth-provider: {name: oidc}    | auth-provider is not supported
                     https://a | exec: {command: "false"}       | credential plugin false exited with code 1
                     http://a  | token: secret-token            | must be an https:// URL
                     """)
@@ -65,17 +68,75 @@ class KubeconfigTest {
     }
 
     @Test
-    void locatesTheFileAsKubectlDoesButRefusesAList() {
+    void locatesTheFileAsKubectlDoes() {
         var home = directory.toString();
 
         assertThat(Kubeconfig.locate(Map.of("HOME", home)))
-                .contains(directory.resolve(".kube/config"));
+                .containsExactly(directory.resolve(".kube/config"));
         assertThat(Kubeconfig.locate(Map.of("HOME", home, "KUBECONFIG", "/a")))
-                .contains(Path.of("/a"));
+                .containsExactly(Path.of("/a"));
         assertThat(Kubeconfig.locate(Map.of("HOME", home, "KUBERNETES_SERVICE_HOST", "a")))
                 .isEmpty();
-        assertThatThrownBy(() -> Kubeconfig.locate(Map.of("KUBECONFIG", "/a:/b")))
-                .hasMessageContaining("lists several files");
+    }
+
+    @Test
+    void mergesSeveralFilesAndPrefersTheFirstDefinition() throws Exception {
+        var first =
+                write(
+                        "first",
+                        """
+                        current-context: prod
+                        contexts: null
+                        clusters:
+                        - name: prod
+                          cluster:
+                            server: https://first
+                            extensions: [{name: cluster_info, extension: {provider: minikube}}]
+                        """);
+        var second =
+                write(
+                        "team/second",
+                        """
+                        current-context: test
+                        contexts:
+                        - {name: prod, context: {cluster: prod, user: admin}}
+                        - {name: test, context: {cluster: test, user: admin}}
+                        clusters:
+                        - {name: prod, cluster: {server: "https://second"}}
+                        - {name: test, cluster: {server: "https://test"}}
+                        users: [{name: admin, user: {tokenFile: token}}]
+                        """);
+        write("team/token", TOKEN);
+        var files = String.join(":", directory + "/missing", "", write("empty", ""), first, second);
+
+        var config = find(Optional.empty(), files);
+
+        assertThat(config.server()).isEqualTo("https://first");
+        assertThat(config.token()).contains(TOKEN);
+        assertThat(config.contexts()).isEqualTo(2);
+        assertThat(find(Optional.of("test"), files).server()).isEqualTo("https://test");
+        assertThatThrownBy(() -> find(Optional.of("typo"), files))
+                .hasMessageContainingAll(first, second, "has no context \"typo\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"proxy-url, http://user:secret-token@proxy:3128", "insecure-skip-tls-verify, true"})
+    void refusesAClusterSettingInALaterFile(String setting, String value) throws Exception {
+        var first =
+                write(
+                        "first",
+                        """
+                        contexts: [{name: test, context: {cluster: test, user: admin}}]
+                        users: [{name: admin}]
+                        """);
+        var second =
+                write(
+                        "second",
+                        "clusters: [{name: test, cluster: {server: '%s', %s: %s}}]"
+                                .formatted(SERVER, setting, value));
+
+        assertThatThrownBy(() -> find(Optional.of("test"), first + ":" + second))
+                .hasMessage("cannot use kubeconfig %s: %s is not supported", second, setting);
     }
 
     @Test
@@ -98,7 +159,16 @@ class KubeconfigTest {
                 users: [{name: admin, user: {%s}}]
                 """
                         .formatted(server, user);
-        return Kubeconfig.read(
-                Files.writeString(directory.resolve("config"), text), Optional.empty());
+        return find(Optional.empty(), write("config", text));
+    }
+
+    private static Kubeconfig find(Optional<String> context, String files) throws Exception {
+        return Kubeconfig.find(Optional.empty(), context, Map.of("KUBECONFIG", files), "rbac");
+    }
+
+    private String write(String name, String text) throws Exception {
+        var file = directory.resolve(name);
+        Files.createDirectories(file.getParent());
+        return Files.writeString(file, text).toString();
     }
 }

@@ -1,0 +1,269 @@
+package dev.quorate.restore.kubernetes;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Text;
+import dev.quorate.backup.inspect.ShellText;
+import dev.quorate.certs.Tls;
+
+import io.fabric8.kubernetes.api.model.AuthInfo;
+import io.fabric8.kubernetes.api.model.Cluster;
+import io.fabric8.kubernetes.api.model.Config;
+import io.fabric8.kubernetes.api.model.Context;
+import io.fabric8.kubernetes.api.model.ExecConfig;
+import io.fabric8.kubernetes.api.model.NamedAuthInfo;
+import io.fabric8.kubernetes.api.model.NamedCluster;
+import io.fabric8.kubernetes.api.model.NamedContext;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+
+import org.jspecify.annotations.Nullable;
+
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Reads kubeconfig files with fabric8, and resolves one context. As in kubectl, the first file
+/// that defines a name or the current context wins.
+///
+/// fabric8's own resolution falls back to another context if the requested one is missing, and logs
+/// the output of a failed credential plugin (ADR 5).
+final class KubeconfigReader {
+    private static final JsonMapper JSON = new JsonMapper();
+    private static final KubernetesSerialization YAML = new KubernetesSerialization();
+
+    /// Replaces a parser's message, which quotes the input and thus credentials.
+    private static final String MALFORMED = "it contains invalid YAML, base64 or URLs";
+
+    private final List<Path> files;
+    private final Map<String, Section<Context>> contexts = new HashMap<>();
+    private final Map<String, Section<Cluster>> clusters = new HashMap<>();
+    private final Map<String, Section<AuthInfo>> users = new HashMap<>();
+    private String currentContext = "";
+
+    /// @param file defines the section; relative paths start in its directory
+    private record Section<T>(T settings, Path file) {
+        /// Returns a setting that is either embedded in base64 or in a file of its own.
+        Optional<String> content(@Nullable String embedded, @Nullable String path)
+                throws IOException {
+            if (isSet(embedded)) {
+                return Optional.of(
+                        new String(
+                                Base64.getMimeDecoder().decode(embedded), StandardCharsets.UTF_8));
+            }
+            if (isSet(path)) {
+                return Optional.of(Files.readString(file.resolveSibling(path)));
+            }
+            return Optional.empty();
+        }
+
+        void refuse(String setting, boolean used) {
+            if (used) {
+                throw invalid(file, setting + " is not supported");
+            }
+        }
+    }
+
+    private KubeconfigReader(List<Path> files) {
+        this.files = files;
+    }
+
+    /// Reads a context, and runs its credential plugin if it has one.
+    ///
+    /// @param context empty for the current context
+    static Kubeconfig read(List<Path> files, Optional<String> context)
+            throws IOException, InterruptedException {
+        var reader = new KubeconfigReader(files.stream().map(Path::toAbsolutePath).toList());
+        for (Path file : reader.files) {
+            reader.merge(file);
+        }
+        try {
+            return reader.resolve(context.orElse(reader.currentContext));
+        } catch (JacksonException | IllegalArgumentException _) {
+            throw reader.invalidMerge(MALFORMED);
+        }
+    }
+
+    private void merge(Path file) throws IOException {
+        var text = Files.readString(file);
+        try {
+            Config config =
+                    Objects.requireNonNullElseGet(YAML.unmarshal(text, Config.class), Config::new);
+            for (NamedContext named : orEmpty(config.getContexts())) {
+                Context context = Objects.requireNonNullElseGet(named.getContext(), Context::new);
+                contexts.putIfAbsent(named.getName(), new Section<>(context, file));
+            }
+            for (NamedCluster named : orEmpty(config.getClusters())) {
+                Cluster cluster = Objects.requireNonNullElseGet(named.getCluster(), Cluster::new);
+                clusters.putIfAbsent(named.getName(), new Section<>(cluster, file));
+            }
+            for (NamedAuthInfo named : orEmpty(config.getUsers())) {
+                AuthInfo user = Objects.requireNonNullElseGet(named.getUser(), AuthInfo::new);
+                users.putIfAbsent(named.getName(), new Section<>(user, file));
+            }
+            if (currentContext.isEmpty()) {
+                currentContext = orEmpty(config.getCurrentContext());
+            }
+        } catch (RuntimeException _) {
+            // fabric8 passes on the unchecked exceptions of both of its parsers.
+            throw invalid(file, MALFORMED);
+        }
+    }
+
+    private Kubeconfig resolve(String contextName) throws IOException, InterruptedException {
+        Context context = named(contexts, "context", contextName).settings();
+        var clusterName = orEmpty(context.getCluster());
+        Section<Cluster> cluster = named(clusters, "cluster", clusterName);
+        Section<AuthInfo> user = named(users, "user", orEmpty(context.getUser()));
+        refuseUnsupported(cluster, user);
+        String server = server(cluster);
+        Optional<String> cas =
+                cluster.content(
+                        cluster.settings().getCertificateAuthorityData(),
+                        cluster.settings().getCertificateAuthority());
+        ExecConfig plugin = user.settings().getExec();
+        JsonNode issued = plugin == null ? JSON.missingNode() : runPlugin(plugin, user.file());
+        Optional<String> token = token(user, issued);
+        // An unusable certificate may be in either file.
+        Path source = cluster.file().equals(user.file()) ? user.file() : Path.of(fileList());
+        return new Kubeconfig(
+                clusterName,
+                server,
+                Tls.context(source, cas, identity(user, issued)),
+                token,
+                contexts.size(),
+                () -> read(files, Optional.of(contextName)));
+    }
+
+    private <T> Section<T> named(Map<String, Section<T>> sections, String kind, String name) {
+        Section<T> section = sections.get(name);
+        if (section == null) {
+            throw invalidMerge("it has no %s \"%s\"".formatted(kind, name));
+        }
+        return section;
+    }
+
+    private static void refuseUnsupported(Section<Cluster> cluster, Section<AuthInfo> user) {
+        user.refuse("auth-provider", user.settings().getAuthProvider() != null);
+        user.refuse("username", isSet(user.settings().getUsername()));
+        user.refuse("as", isSet(user.settings().getAs()));
+        cluster.refuse("proxy-url", isSet(cluster.settings().getProxyUrl()));
+        cluster.refuse(
+                "insecure-skip-tls-verify",
+                Boolean.TRUE.equals(cluster.settings().getInsecureSkipTlsVerify()));
+    }
+
+    private static String server(Section<Cluster> cluster) {
+        var server = orEmpty(cluster.settings().getServer()).replaceFirst("/$", "");
+        if (!server.startsWith("https://") || URI.create(server).getHost() == null) {
+            throw invalid(cluster.file(), "the server must be an https:// URL");
+        }
+        return server;
+    }
+
+    /// Returns the client certificate and its key as PEM.
+    private static Optional<String> identity(Section<AuthInfo> user, JsonNode issued)
+            throws IOException {
+        var certificate = issued.path("clientCertificateData").asString("");
+        if (!certificate.isEmpty()) {
+            return Optional.of(certificate + "\n" + issued.path("clientKeyData").asString(""));
+        }
+        AuthInfo settings = user.settings();
+        String key = user.content(settings.getClientKeyData(), settings.getClientKey()).orElse("");
+        return user.content(settings.getClientCertificateData(), settings.getClientCertificate())
+                .map(pem -> pem + "\n" + key);
+    }
+
+    private static Optional<String> token(Section<AuthInfo> user, JsonNode issued)
+            throws IOException {
+        Optional<String> inFile = user.content(null, user.settings().getTokenFile());
+        Optional<String> token =
+                Stream.of(issued.path("token").asString(""), orEmpty(user.settings().getToken()))
+                        .filter(KubeconfigReader::isSet)
+                        .findFirst()
+                        .or(() -> inFile)
+                        .map(String::strip);
+        if (token.isPresent() && !token.get().matches("\\p{Graph}+")) {
+            throw invalid(user.file(), "the token contains invalid characters");
+        }
+        return token;
+    }
+
+    /// Runs a credential plugin, and returns the status of its `ExecCredential`.
+    private static JsonNode runPlugin(ExecConfig plugin, Path file)
+            throws IOException, InterruptedException {
+        var program = orEmpty(plugin.getCommand());
+        var command = new ArrayList<String>();
+        command.add(program.contains("/") ? file.resolveSibling(program).toString() : program);
+        orEmpty(plugin.getArgs()).forEach(argument -> command.add(orEmpty(argument)));
+        // A plugin may print login instructions.
+        var builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+        for (var variable : orEmpty(plugin.getEnv())) {
+            builder.environment().put(orEmpty(variable.getName()), orEmpty(variable.getValue()));
+        }
+        var request =
+                JSON.createObjectNode()
+                        .put("apiVersion", orEmpty(plugin.getApiVersion()))
+                        .put("kind", "ExecCredential");
+        request.putObject("spec").put("interactive", false);
+        builder.environment().put("KUBERNETES_EXEC_INFO", request.toString());
+        var process = builder.start();
+        process.getOutputStream().close();
+        try (var out = process.getInputStream()) {
+            var printed = out.readAllBytes();
+            if (process.waitFor() != 0) {
+                throw invalid(
+                        file,
+                        "credential plugin %s exited with code %d"
+                                .formatted(program, process.exitValue()));
+            }
+            return JSON.readTree(printed).path("status");
+        }
+    }
+
+    private static boolean isSet(@Nullable String setting) {
+        return !orEmpty(setting).isEmpty();
+    }
+
+    private static String orEmpty(@Nullable String setting) {
+        return setting == null ? "" : setting;
+    }
+
+    /// kubectl writes an empty list as `null`.
+    private static <T> List<T> orEmpty(@Nullable List<T> setting) {
+        return setting == null ? List.of() : setting;
+    }
+
+    private String fileList() {
+        return files.stream().map(Path::toString).collect(Collectors.joining(":"));
+    }
+
+    private OperatorException invalidMerge(String reason) {
+        if (files.size() == 1) {
+            return invalid(files.getFirst(), reason);
+        }
+        return ErrorCode.CONFIG_INVALID.error(
+                Text.printable("cannot use kubeconfig %s: %s".formatted(fileList(), reason)),
+                "KUBECONFIG=%s kubectl config view".formatted(ShellText.quoted(fileList())));
+    }
+
+    private static OperatorException invalid(Path file, String reason) {
+        return ErrorCode.CONFIG_INVALID.error(
+                Text.printable("cannot use kubeconfig %s: %s".formatted(file, reason)),
+                "kubectl config view --kubeconfig " + ShellText.quoted(file.toString()));
+    }
+}
