@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import javax.tools.ToolProvider;
 
@@ -148,7 +149,13 @@ class RemedyCommandsTest {
         }
         CommandLine command = find(suggestion.command().get());
         command.getCommandSpec().parser().collectErrors(true);
-        for (Exception error : command.parseArgs(words.toArray(String[]::new)).errors()) {
+        String[] line =
+                Stream.concat(
+                                Stream.of(suggestion.command().get().text().split(" ")),
+                                words.stream())
+                        .toArray(String[]::new);
+        command.getCommandSpec().root().commandLine().parseArgs(line);
+        for (Exception error : command.getParseResult().errors()) {
             boolean invalidValue =
                     !(error instanceof CommandLine.UnmatchedArgumentException)
                             && String.valueOf(error.getMessage()).contains("'" + VALUE + "'");

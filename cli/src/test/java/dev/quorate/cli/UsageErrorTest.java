@@ -192,7 +192,11 @@ class UsageErrorTest {
                 .containsEntry("kind", "Error")
                 .containsEntry("code", "NO_SUCH_CLUSTER")
                 .containsEntry("exit", 5)
-                .containsEntry("remedy", ClusterRegistry.RECOVER_MANAGER)
+                .hasEntrySatisfying(
+                        "remedy",
+                        steps ->
+                                assertThat(steps.toString())
+                                        .startsWith("[{kind=quorate, command=dr recover-manager,"))
                 .containsKeys("message", "details");
     }
 

@@ -61,7 +61,7 @@ public enum Subcommand {
     DR_RECOVER_MANAGER("dr recover-manager", StoreUse.NONE),
     DR_RECOVER_QUORUM("dr recover-quorum", StoreUse.DECRYPTS),
     DR_RESCUE("dr rescue", StoreUse.NONE),
-    DR_RUNBOOK("dr runbook", StoreUse.READS),
+    DR_RUNBOOK("dr runbook", StoreUse.WRITES),
     DR_STATUS("dr status", StoreUse.READS),
     ETCD_COPY("etcd copy", StoreUse.NONE),
     ETCD_INSTALL("etcd install", StoreUse.NONE),
@@ -104,7 +104,7 @@ public enum Subcommand {
     public enum StoreUse {
         /// The command uses no store, only the one in the spec, or stores that its arguments name.
         NONE,
-        /// It takes `--store` and the `--s3-*` options.
+        /// It takes `--store` and the `--s3-*` options, and trusts only the cluster's own key.
         WRITES,
         /// It also takes `--store-time` and `--trust`.
         READS,
