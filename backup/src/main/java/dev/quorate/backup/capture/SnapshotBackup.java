@@ -505,7 +505,8 @@ public final class SnapshotBackup {
                     own.add(
                             RecordedState.ofSnapshot(
                                     context.lineage(), id, context.digestOf(checked.report())),
-                            checked.disputed());
+                            checked.disputed(),
+                            Optional.of(cluster.record().incarnation()));
                     return checked;
                 };
         var draft =

@@ -46,6 +46,13 @@ public record OwnHistory(StoredClusterState state, String store) {
     ///
     /// @param disputed see [dev.quorate.backup.catalog.Manifest.Keyspace]
     public void add(RecordedState snapshot, boolean disputed) throws IOException {
+        add(snapshot, disputed, Optional.empty());
+    }
+
+    /// @param incarnation from the cluster record; lets the lineage continue if the store is
+    ///   emptied
+    public void add(RecordedState snapshot, boolean disputed, Optional<String> incarnation)
+            throws IOException {
         var id = snapshot.backup().orElseThrow().toString();
         var items = new ArrayList<>(allSnapshots());
         items.removeIf(item -> item.id().equals(id));
@@ -56,7 +63,7 @@ public record OwnHistory(StoredClusterState state, String store) {
                         id,
                         snapshot.digest().toString(),
                         disputed,
-                        Optional.of(state.record().incarnation())));
+                        incarnation));
         if (items.size() > SNAPSHOTS_MAX) {
             items.removeFirst();
         }
