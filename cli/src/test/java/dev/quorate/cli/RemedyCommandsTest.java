@@ -6,8 +6,11 @@ import com.sun.source.tree.ExpressionTree;
 import com.sun.source.tree.LiteralTree;
 import com.sun.source.tree.MemberSelectTree;
 import com.sun.source.tree.MethodInvocationTree;
+import com.sun.source.tree.StatementTree;
+import com.sun.source.tree.Tree;
 import com.sun.source.tree.VariableTree;
 import com.sun.source.util.JavacTask;
+import com.sun.source.util.TreePath;
 import com.sun.source.util.TreePathScanner;
 
 import dev.quorate.Subcommand;
@@ -39,7 +42,7 @@ import javax.tools.ToolProvider;
 /// Finds every [Remedy] in the main code, and parses its command with the real command line.
 class RemedyCommandsTest {
     /// Stands for a value that is filled in at run time.
-    private static final String VALUE = "VALUE";
+    private static final String VALUE = "3";
 
     private static final List<String> MODULES =
             List.of(
@@ -178,7 +181,7 @@ class RemedyCommandsTest {
                         boolean continued =
                                 parent instanceof MemberSelectTree next && addsArguments(next);
                         if (!continued) {
-                            read(call, parent instanceof VariableTree).ifPresent(found::add);
+                            read(call, isAssigned(getCurrentPath())).ifPresent(found::add);
                         }
                         return super.visitMethodInvocation(call, null);
                     }
@@ -197,6 +200,16 @@ class RemedyCommandsTest {
             task.parse().forEach(unit -> scanner.scan(unit, null));
         }
         return found;
+    }
+
+    /// A remedy in a variable may get more arguments later.
+    private static boolean isAssigned(TreePath call) {
+        for (Tree outer : call) {
+            if (outer instanceof StatementTree) {
+                return outer instanceof VariableTree;
+            }
+        }
+        return false;
     }
 
     private static boolean addsArguments(MemberSelectTree method) {

@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Completes a [Remedy], so that its commands run as printed.
 ///
@@ -126,7 +127,11 @@ public record RemedyRenderer(
         if (step.runs(Subcommand.BACKUP_VERIFY) && step.arguments().contains("--level")) {
             return StoreUse.DECRYPTS;
         }
-        return step.command().orElseThrow().storeUse();
+        return Stream.of(Subcommand.values())
+                .filter(step::runs)
+                .map(Subcommand::storeUse)
+                .findFirst()
+                .orElse(StoreUse.NONE);
     }
 
     private void addIdentity(List<String> arguments, String cluster) {
@@ -142,11 +147,10 @@ public record RemedyRenderer(
     }
 
     /// Returns the quoted command, with `-c` as its first option.
-    static String commandLine(
-            Subcommand command, Optional<String> cluster, List<String> arguments) {
+    static String commandLine(String command, Optional<String> cluster, List<String> arguments) {
         var words = new ArrayList<>(arguments);
         cluster.ifPresent(name -> words.addAll(firstOption(words), List.of("-c", name)));
-        return "quorate " + command.text() + ShellText.arguments(words);
+        return "quorate " + command + ShellText.arguments(words);
     }
 
     private static int firstOption(List<String> arguments) {

@@ -9,7 +9,8 @@ import java.util.stream.Stream;
 
 /// One line of a [Remedy], in code and in JSON.
 ///
-/// @param command present for [Kind#QUORATE]
+/// @param command the text of the [Subcommand], for [Kind#QUORATE]. A stored step may name one that
+///   no longer exists
 /// @param cluster the value of `-c`
 /// @param arguments the further words, unquoted. A word in capitals, such as `FILE`, is a
 ///   placeholder
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
 /// @param alternative whether the step is taken instead of the earlier ones, and not after them
 public record RemedyStep(
         Kind kind,
-        Optional<Subcommand> command,
+        Optional<String> command,
         Optional<String> cluster,
         List<String> arguments,
         String text,
@@ -65,10 +66,10 @@ public record RemedyStep(
     }
 
     static RemedyStep run(Subcommand command, Optional<String> cluster) {
-        String line = RemedyRenderer.commandLine(command, cluster, List.of());
+        String line = RemedyRenderer.commandLine(command.text(), cluster, List.of());
         return new RemedyStep(
                 Kind.QUORATE,
-                Optional.of(command),
+                Optional.of(command.text()),
                 cluster,
                 List.of(),
                 line,
@@ -91,7 +92,7 @@ public record RemedyStep(
 
     /// Returns whether the step suggests this command.
     public boolean runs(Subcommand wanted) {
-        return command.equals(Optional.of(wanted));
+        return command.equals(Optional.of(wanted.text()));
     }
 
     /// Returns the text with its comment.

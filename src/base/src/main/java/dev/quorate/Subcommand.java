@@ -1,7 +1,5 @@
 package dev.quorate;
 
-import com.fasterxml.jackson.annotation.JsonValue;
-
 import java.util.Optional;
 
 /// The `quorate` commands that a [Remedy] can suggest. A test compares them with the command line.
@@ -121,7 +119,7 @@ public enum Subcommand {
     }
 
     /// Returns the words after `quorate`, such as `member replace`.
-    @JsonValue
+
     public String text() {
         return text;
     }
