@@ -419,7 +419,7 @@ tests:
           - exp_labels: {cluster: bad, severity: critical}
             exp_annotations:
               summary: "The history of bad diverged from its archive. The earlier history is retained."
-              description: "Run: quorate backup window -c bad"
+              description: "Run: quorate backup status -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
   - name: QuorateArchiveBehind
     interval: 1m
@@ -434,7 +434,7 @@ tests:
           - exp_labels: {cluster: bad, severity: critical}
             exp_annotations:
               summary: "Archiving of bad is more than 5 minutes behind."
-              description: "Run: quorate backup archive status -c bad"
+              description: "Run: quorate backup status -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
   - name: QuorateArchiveGap
     interval: 1m
@@ -448,7 +448,7 @@ tests:
           - exp_labels: {cluster: bad, severity: critical}
             exp_annotations:
               summary: "Revisions of bad are missing from the archive."
-              description: "Run: quorate backup window -c bad"
+              description: "Run: quorate backup status -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
   - name: QuorateNotProtected
     interval: 1m

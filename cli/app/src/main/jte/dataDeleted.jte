@@ -7,7 +7,7 @@
 Find the change. The output shows the last revision before it:
 
 ```sh
-quorate backup find --deleted '' --since now-1d -c ${name}${options}
+quorate backup log --deleted '' --since now-1d -c ${name}${options}
 quorate backup log --prefix '' --since now-15m -c ${name}${options}
 ```
 

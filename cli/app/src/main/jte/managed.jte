@@ -74,7 +74,7 @@ EOF
 Check the servers, then plan the restore:
 
 ```sh
-quorate host check -f ${successor}.yaml
+quorate doctor -f ${successor}.yaml
 ```
 @endif
 
@@ -99,7 +99,7 @@ quorate certs issue app --out app-certs -c ${successor}
 Destroy the old cluster only when it is no longer needed. The command asks for confirmation, and quarantines the data instead of deleting it:
 
 ```sh
-quorate cluster destroy ${name}
+quorate cluster destroy -c ${name}
 ```
 
 @template.dataDeleted(book)

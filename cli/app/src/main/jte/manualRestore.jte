@@ -12,5 +12,5 @@ ${toFile}
 Check the cluster. Then delete the restored file here and on every node, because it contains all secrets:
 
 ```sh
-quorate cluster status ${name}
+quorate cluster status -c ${name}
 ```

@@ -38,7 +38,7 @@
         @endif
         @for(var decision : decisions)
           <div class="notice stack">
-            <p><strong>Automatic repair:</strong> ${Text.printable(decision.reason())} <small>${decision.label()}, since ${TimeRange.second(decision.since())}</small></p>
+            <p><strong>Automatic repair:</strong> ${Text.printable(decision.message())} <small>${decision.label()}, since ${TimeRange.second(decision.since())}</small></p>
             @template.command(status.unlisted(decision.remedy().orElse(Remedy.NONE)))
           </div>
         @endfor

@@ -16,9 +16,9 @@
     @if(rows.isEmpty())
       <h2>No clusters yet</h2>
       <p>Back up the etcd that runs on this machine:</p>
-      @template.command(Subcommand.CLUSTER_ADOPT.with("prod", "--discover"))
+      @template.command(Subcommand.CLUSTER_ADOPT.on("prod").with("--discover"))
       <p>Or create a cluster:</p>
-      @template.command(Subcommand.CLUSTER_CREATE.with("dev", "--local", 3))
+      @template.command(Subcommand.CLUSTER_CREATE.on("dev").with("--local", 3))
     @else
       <table>
         <thead>

@@ -14,7 +14,7 @@
   @if(timeline.scannedAt().isEmpty())
     <div class="notice warn stack">
       <p>Snapshots and archive coverage are unknown, because the daemon has not listed the backup store yet.</p>
-      @template.command(Subcommand.BACKUP_WINDOW.on(entry.name()))
+      @template.command(Subcommand.BACKUP_STATUS.on(entry.name()))
     </div>
   @elseif(timeline.snapshots().isEmpty())
     <div class="notice warn stack">
@@ -64,7 +64,7 @@
       @for(var gap : gaps.stream().limit(8).toList())
         <p>@template.mark(Mark.BAD)Revisions ${gap.firstRevision()} to ${gap.lastRevision()} cannot be restored: ${Text.printable(String.join("; ", gap.reasons()))} <small>${TimeRange.minute(gap.from())} to ${TimeRange.minute(gap.to())}</small></p>
       @endfor
-      @template.command(Subcommand.BACKUP_WINDOW.on(entry.name()).comment("lists " + Text.count(gaps.size(), "gap")))
+      @template.command(Subcommand.BACKUP_STATUS.on(entry.name()).comment("lists " + Text.count(gaps.size(), "gap")))
     </section>
   @endif
   <div class="columns">

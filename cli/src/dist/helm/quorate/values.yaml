@@ -14,7 +14,7 @@ imagePullSecrets: []
 cluster:
   # The cluster's name in commands and in the store. Default: the release's name.
   name: ""
-  # The spec of an external cluster, as in docs/reference/specification.md. The chart adds the paths of the credentials.
+  # The spec of an adopted cluster, as in docs/reference/specification.md. The chart adds the paths of the credentials.
   #   external:
   #     endpoints: ["http://etcd.milvus.svc:2379"]    # required in endpoints mode
   #     statefulSet: {name: etcd}                     # for a restore in place

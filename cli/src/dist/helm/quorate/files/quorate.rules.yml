@@ -214,7 +214,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The history of {{ $labels.cluster }} diverged from its archive. The earlier history is retained."
-          description: "Run: quorate backup window -c {{ $labels.cluster }}"
+          description: "Run: quorate backup status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
       - alert: QuorateArchiveBehind
         expr: time() - quorate_archive_confirmed_timestamp_seconds > 300
@@ -222,7 +222,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Archiving of {{ $labels.cluster }} is more than 5 minutes behind."
-          description: "Run: quorate backup archive status -c {{ $labels.cluster }}"
+          description: "Run: quorate backup status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
       - alert: QuorateArchiveGap
         expr: >
@@ -231,7 +231,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Revisions of {{ $labels.cluster }} are missing from the archive."
-          description: "Run: quorate backup window -c {{ $labels.cluster }}"
+          description: "Run: quorate backup status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
       - alert: QuorateNotProtected
         expr: >

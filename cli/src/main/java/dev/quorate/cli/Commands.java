@@ -7,21 +7,17 @@ import dev.quorate.cli.admin.DaemonRunCommand;
 import dev.quorate.cli.admin.DaemonStatusCommand;
 import dev.quorate.cli.admin.DoctorCommand;
 import dev.quorate.cli.admin.EtcdCommand;
-import dev.quorate.cli.admin.EtcdCopyCommand;
 import dev.quorate.cli.admin.EtcdInstallCommand;
 import dev.quorate.cli.admin.EtcdListCommand;
 import dev.quorate.cli.admin.EtcdctlCommand;
 import dev.quorate.cli.admin.StateCommand;
 import dev.quorate.cli.admin.StateMigrateCommand;
 import dev.quorate.cli.admin.UiCommand;
-import dev.quorate.cli.backup.ArchiveCommand;
-import dev.quorate.cli.backup.ArchiveStatusCommand;
 import dev.quorate.cli.backup.BackupAcceptLossCommand;
 import dev.quorate.cli.backup.BackupChooseBranchCommand;
 import dev.quorate.cli.backup.BackupCommand;
 import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
-import dev.quorate.cli.backup.BackupFindCommand;
 import dev.quorate.cli.backup.BackupHoldCommand;
 import dev.quorate.cli.backup.BackupImportCommand;
 import dev.quorate.cli.backup.BackupListCommand;
@@ -30,8 +26,8 @@ import dev.quorate.cli.backup.BackupNowCommand;
 import dev.quorate.cli.backup.BackupPruneCommand;
 import dev.quorate.cli.backup.BackupReleaseCommand;
 import dev.quorate.cli.backup.BackupShowCommand;
+import dev.quorate.cli.backup.BackupStatusCommand;
 import dev.quorate.cli.backup.BackupVerifyCommand;
-import dev.quorate.cli.backup.BackupWindowCommand;
 import dev.quorate.cli.certs.CertsCommand;
 import dev.quorate.cli.certs.CertsIssueCommand;
 import dev.quorate.cli.certs.CertsRenewCommand;
@@ -49,7 +45,6 @@ import dev.quorate.cli.cluster.ClusterForgetCommand;
 import dev.quorate.cli.cluster.ClusterHistoryCommand;
 import dev.quorate.cli.cluster.ClusterListCommand;
 import dev.quorate.cli.cluster.ClusterPauseCommand;
-import dev.quorate.cli.cluster.ClusterPlanCommand;
 import dev.quorate.cli.cluster.ClusterResumeCommand;
 import dev.quorate.cli.cluster.ClusterScaleCommand;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
@@ -62,7 +57,6 @@ import dev.quorate.cli.cluster.OpsShowCommand;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.demo.DemoCommand;
-import dev.quorate.cli.host.HostCheckCommand;
 import dev.quorate.cli.host.HostCommand;
 import dev.quorate.cli.host.HostTrustCommand;
 import dev.quorate.cli.kube.KubeCommand;
@@ -104,7 +98,6 @@ import dev.quorate.cli.restore.RestoreRunCommand;
 import dev.quorate.cli.restore.RestoreUndoCommand;
 import dev.quorate.cli.schedule.ScheduleCommand;
 import dev.quorate.cli.schedule.ScheduleListCommand;
-import dev.quorate.cli.schedule.ScheduleNextCommand;
 import dev.quorate.cli.schedule.SchedulePauseCommand;
 import dev.quorate.cli.schedule.ScheduleResumeCommand;
 import dev.quorate.cli.schedule.ScheduleRunCommand;
@@ -131,11 +124,7 @@ final class Commands {
                     QuorateCommand::new,
                     cluster(),
                     member(),
-                    new Noun(
-                            "host",
-                            HostCommand::new,
-                            new Verb("trust", HostTrustCommand::new),
-                            new Verb("check", HostCheckCommand::new)),
+                    new Noun("host", HostCommand::new, new Verb("trust", HostTrustCommand::new)),
                     backup(),
                     restore(),
                     snapshot(),
@@ -224,7 +213,6 @@ final class Commands {
                 new Verb("status", ClusterStatusCommand::new),
                 new Verb("env", ClusterEnvCommand::new),
                 new Verb("endpoints", ClusterEndpointsCommand::new),
-                new Verb("plan", ClusterPlanCommand::new),
                 new Verb("apply", ClusterApplyCommand::new),
                 new Verb("scale", ClusterScaleCommand::new),
                 new Verb("defrag", ClusterDefragCommand::new),
@@ -316,18 +304,12 @@ final class Commands {
                 new Verb("release", BackupReleaseCommand::new),
                 new Verb("choose-branch", BackupChooseBranchCommand::new),
                 new Verb("accept-loss", BackupAcceptLossCommand::new),
-                new Verb("window", BackupWindowCommand::new),
+                new Verb("status", BackupStatusCommand::new),
                 new Verb("log", BackupLogCommand::new),
-                new Verb("find", BackupFindCommand::new),
-                new Noun(
-                        "archive",
-                        ArchiveCommand::new,
-                        new Verb("status", ArchiveStatusCommand::new)),
                 new Noun(
                         "schedule",
                         ScheduleCommand::new,
                         new Verb("list", ScheduleListCommand::new),
-                        new Verb("next", ScheduleNextCommand::new),
                         new Verb("pause", SchedulePauseCommand::new),
                         new Verb("resume", ScheduleResumeCommand::new),
                         new Verb("run", ScheduleRunCommand::new)));
@@ -373,7 +355,6 @@ final class Commands {
                 "etcd",
                 EtcdCommand::new,
                 new Verb("list", EtcdListCommand::new),
-                new Verb("install", EtcdInstallCommand::new),
-                new Verb("copy", EtcdCopyCommand::new));
+                new Verb("install", EtcdInstallCommand::new));
     }
 }

@@ -10,6 +10,7 @@ import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.option.YesOption;
 
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -73,46 +74,27 @@ final class HelpLayout {
                     "Encryption and signatures",
                     OverrideOptions.class,
                     "Safety overrides",
+                    YesOption.class,
+                    "Confirmation",
                     ChangeOptions.class,
                     "Confirmation",
                     ConfirmOptions.class,
                     "Confirmation");
 
-    /// Groups for the commands that have many subcommands.
+    /// Groups of stable subcommands, for the commands that have many.
     private static final Map<String, List<Group>> GROUPS =
             Map.of(
                     "quorate",
-                            List.of(
-                                    new Group("Clusters", "cluster member host certs etcdctl"),
-                                    new Group(
-                                            "Backup and restore",
-                                            "backup restore snapshot kube dr"),
-                                    new Group("Operations", "daemon state ui ops doctor etcd"),
-                                    new Group("Help and setup", "demo completion version")),
+                    List.of(
+                            new Group("Clusters", "cluster member host certs"),
+                            new Group("Backup and restore", "backup restore kube dr"),
+                            new Group("Operations", "daemon doctor version")),
                     "quorate cluster",
-                            List.of(
-                                    new Group("Inspect", "status list history env endpoints"),
-                                    new Group("Existing clusters", "adopt forget"),
-                                    new Group(
-                                            "Create and change",
-                                            "create plan apply scale leader destroy"),
-                                    new Group("Maintain", "upgrade defrag loadtest"),
-                                    new Group("Automatic repair", "pause resume")),
-                    "quorate member",
-                            List.of(
-                                    new Group("Inspect", "list logs"),
-                                    new Group("Membership", "add remove replace promote"),
-                                    new Group("Processes", "start stop restart"),
-                                    new Group("Maintenance", "maintenance quarantine")),
-                    "quorate backup",
-                            List.of(
-                                    new Group(
-                                            "Snapshots", "now list show verify copy export import"),
-                                    new Group("Point-in-time recovery", "window log find archive"),
-                                    new Group(
-                                            "Schedules and retention",
-                                            "schedule prune hold release accept-loss"
-                                                    + " choose-branch")));
+                    List.of(
+                            new Group("Inspect", "status list history env"),
+                            new Group("Existing clusters", "adopt forget"),
+                            new Group("Create and change", "create apply scale destroy"),
+                            new Group("Maintain", "upgrade defrag")));
 
     /// The commands that call `ClusterOption.required()`. picocli cannot tell, because all commands
     /// share one `-c` option.

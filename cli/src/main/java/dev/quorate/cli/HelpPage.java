@@ -15,6 +15,10 @@ import java.util.stream.Collectors;
 /// help is printed, and is also the source of `docs/reference/cli.md`.
 record HelpPage(CommandSpec command) {
     private static final int WIDTH = 100;
+    static final String ADVANCED = "Advanced commands";
+    static final String ADVANCED_NOTE =
+            "This is an advanced command. Its name, options and output may change in a minor"
+                    + " release.";
 
     /// A subcommand, argument or option with its description.
     record Row(String label, String description) {}
@@ -23,10 +27,15 @@ record HelpPage(CommandSpec command) {
 
     /// Returns the paragraphs of the description. The first is a one-line summary.
     List<String> description() {
-        return Arrays.stream(command.usageMessage().description())
+        var paragraphs = new ArrayList<String>();
+        Arrays.stream(command.usageMessage().description())
                 .map(HelpPage::unescape)
                 .filter(text -> !text.isBlank())
-                .toList();
+                .forEach(paragraphs::add);
+        if (command.subcommands().isEmpty() && !StableCommands.includes(command)) {
+            paragraphs.add(ADVANCED_NOTE);
+        }
+        return paragraphs;
     }
 
     List<String> examples() {
@@ -72,16 +81,18 @@ record HelpPage(CommandSpec command) {
         return String.join(" ", words);
     }
 
-    /// Returns the subcommands by group. Those without a group come last.
+    /// Returns the subcommands by group. The advanced ones come last.
     List<Section> subcommands() {
         var remaining = new LinkedHashMap<String, Row>();
+        var advanced = new LinkedHashMap<String, Row>();
         for (var subcommand : command.subcommands().values()) {
-            var name = subcommand.getCommandName();
-            remaining.put(
-                    name,
-                    new Row(
-                            name,
-                            new HelpPage(subcommand.getCommandSpec()).description().getFirst()));
+            CommandSpec child = subcommand.getCommandSpec();
+            var row = new Row(child.name(), new HelpPage(child).description().getFirst());
+            if (StableCommands.includes(child)) {
+                remaining.put(child.name(), row);
+            } else {
+                advanced.put(child.name(), row);
+            }
         }
         var sections = new ArrayList<Section>();
         for (var group : HelpLayout.groups(command)) {
@@ -94,6 +105,7 @@ record HelpPage(CommandSpec command) {
                                     .toList()));
         }
         sections.add(new Section("Commands", List.copyOf(remaining.values())));
+        sections.add(new Section(ADVANCED, List.copyOf(advanced.values())));
         return withRows(sections);
     }
 

@@ -22,7 +22,7 @@ import java.io.IOException;
         footer = {
             "  quorate demo                                               # see a failure and a"
                     + " restore",
-            "  quorate cluster create dev --local 3                       # start a cluster on this"
+            "  quorate cluster create -c dev --local 3                    # start a cluster on this"
                     + " machine",
             "  quorate cluster status -c dev                              # check its health",
             "  quorate backup now -c dev                                  # take a backup",

@@ -101,7 +101,9 @@ class CommandDocumentationTest {
     @ParameterizedTest
     @MethodSource("pages")
     void synopsisShowsWhetherTheClusterIsRequired(HelpPage page, @TempDir Path directory) {
-        if (page.command().findOption("-c") == null) {
+        // These work without an existing cluster.
+        boolean needsNoCluster = page.command().name().matches("create|adopt|doctor|install");
+        if (needsNoCluster || page.command().findOption("-c") == null) {
             return;
         }
         var name = page.command().qualifiedName();

@@ -32,6 +32,7 @@ final class CommandReference {
 
     static String markdown(CommandSpec root) {
         var reference = new CommandReference(root);
+        reference.addStableCommands();
         reference.addCommonOptions();
         reference.pages.forEach(reference::add);
         return String.join("\n\n", reference.blocks) + "\n";
@@ -45,6 +46,33 @@ final class CommandReference {
                 rows(page.subcommands())
                         .map(row -> Objects.requireNonNull(command.subcommands().get(row.label())))
                         .flatMap(subcommand -> pages(subcommand.getCommandSpec())));
+    }
+
+    private void addStableCommands() {
+        blocks.add("## Stable commands");
+        blocks.add(
+                "Later releases [keep](compatibility.md) these commands. All others are advanced.");
+        var stable = new ArrayList<Row>();
+        for (HelpPage page : pages) {
+            String name = page.command().qualifiedName().replaceFirst("quorate ", "");
+            if (StableCommands.NAMES.contains(name)) {
+                stable.add(link("quorate", new Row(name, page.description().getFirst())));
+            }
+        }
+        blocks.add(table("Command", stable.stream()));
+    }
+
+    private void addSubcommands(HelpPage page, String heading, boolean advanced) {
+        List<Section> sections =
+                page.subcommands().stream()
+                        .filter(section -> section.heading().equals(HelpPage.ADVANCED) == advanced)
+                        .toList();
+        if (!sections.isEmpty()) {
+            blocks.add(
+                    table(
+                            heading,
+                            rows(sections).map(row -> link(page.command().qualifiedName(), row))));
+        }
     }
 
     private void addCommonOptions() {
@@ -67,7 +95,8 @@ final class CommandReference {
         blocks.add("```\n" + page.synopsis() + "\n```");
         description.stream().skip(1).map(CommandReference::escape).forEach(blocks::add);
         if (!page.subcommands().isEmpty()) {
-            blocks.add(table("Command", rows(page.subcommands()).map(row -> link(name, row))));
+            addSubcommands(page, "Command", false);
+            addSubcommands(page, "Advanced command", true);
         } else {
             addOptions(rows(page.options()).toList());
         }
@@ -108,7 +137,11 @@ final class CommandReference {
 
     private static Row link(String parent, Row row) {
         return new Row(
-                "[`%s`](#%s-%s)".formatted(row.label(), parent.replace(' ', '-'), row.label()),
+                "[`%s`](#%s-%s)"
+                        .formatted(
+                                row.label(),
+                                parent.replace(' ', '-'),
+                                row.label().replace(' ', '-')),
                 row.description());
     }
 

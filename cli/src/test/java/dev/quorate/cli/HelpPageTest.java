@@ -29,12 +29,12 @@ class HelpPageTest {
                         "--verbose",
                         "stack traces",
                         "\nGetting started:\n",
-                        "  quorate cluster create dev --local 3");
+                        "  quorate cluster create -c dev --local 3");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"--help", "cluster", "member", "backup"})
-    void groupsListEverySubcommandOnce(String words) {
+    @ValueSource(strings = {"--help", "cluster"})
+    void groupsListEveryStableSubcommandOnce(String words) {
         var command = command(words);
 
         assertThat(HelpLayout.groups(command))
@@ -42,6 +42,7 @@ class HelpPageTest {
                 .containsExactlyInAnyOrderElementsOf(
                         command.subcommands().values().stream()
                                 .distinct()
+                                .filter(line -> StableCommands.includes(line.getCommandSpec()))
                                 .map(line -> line.getCommandName())
                                 .toList());
     }

@@ -18,7 +18,7 @@ class StateDirectoryCreationTest {
         "0, cluster list --all",
         "5, cluster status -c nope",
         "5, cluster status",
-        "5, cluster plan -c nope",
+        "5, cluster apply -c nope --dry-run",
         "5, cluster env -c nope",
         "5, cluster history -c nope",
         "5, cluster apply -c nope --yes",

@@ -126,7 +126,7 @@ class UsageErrorTest {
             strings = {
                 "cluster status -c nope -o json",
                 "cluster env nope",
-                "cluster plan -c nope",
+                "cluster apply -c nope --dry-run",
                 "cluster history -c nope",
                 "cluster destroy nope",
                 "cluster scale 5 -c nope",

@@ -143,8 +143,9 @@ public final class AdoptedCluster {
     }
 
     private JsonNode archiver() {
-        return quorate.run("backup", "archive", "status", "-c", "prod", "-o", "json")
+        return quorate.run("backup", "status", "-c", "prod", "-o", "json")
                 .json()
+                .path("archive")
                 .path("daemon");
     }
 
@@ -159,7 +160,7 @@ public final class AdoptedCluster {
     }
 
     public JsonNode window() {
-        return quorate.run("backup", "window", "-c", "prod", "-o", "json").json();
+        return quorate.run("backup", "status", "-c", "prod", "-o", "json").json();
     }
 
     /// Writes a key and returns the revision.

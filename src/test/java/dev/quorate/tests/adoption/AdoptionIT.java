@@ -246,7 +246,7 @@ class AdoptionIT {
             for (var command :
                     List.of(
                             "cluster apply",
-                            "cluster plan",
+                            "cluster apply --dry-run",
                             "cluster scale 3",
                             "cluster leader move",
                             "cluster destroy --confirm prod",
@@ -267,7 +267,7 @@ class AdoptionIT {
                             "certs status",
                             "certs renew")) {
                 quorate.run((command + " -c prod").split(" "))
-                        .expectRefusal(6, "is external", "k3s");
+                        .expectRefusal(6, "is adopted", "k3s");
             }
 
             assertThat(etcd.member(1).isRunning()).isTrue();
@@ -303,7 +303,7 @@ class AdoptionIT {
                 for (var option : List.of("--dry-run", "--confirm prod")) {
                     var run = quorate.run((inPlace + option).split(" "));
 
-                    run.expectRefusal(6, "is external (%s)".formatted(installation));
+                    run.expectRefusal(6, "is adopted (%s)".formatted(installation));
                     assertThat(run.out())
                             .containsSubsequence(
                                     "quorate restore run -c prod --latest --to-file"
@@ -318,7 +318,7 @@ class AdoptionIT {
             prod.edit("installation: " + installation, "installation: kubeadm");
             quorate.run((inPlace + "--dry-run").split(" "))
                     .expectRefusal(
-                            6, "lists no hosts", "quorate cluster adopt prod --ssh 127.0.0.1");
+                            6, "lists no hosts", "quorate cluster adopt -c prod --ssh 127.0.0.1");
         }
     }
 

@@ -127,7 +127,7 @@ class CopiedBinariesIT {
 
             assertThat(usersOfADrill(machine)).containsExactly(65_521);
 
-            var again = machine.succeed("etcd", "copy", "-c", "prod");
+            var again = machine.succeed("etcd", "install", "--from-cluster", "-c", "prod");
 
             var copy = Path.of(again.out().strip().replaceFirst(".* in ", ""));
             Files.writeString(copy.resolve("etcdutl"), "changed", StandardOpenOption.APPEND);
@@ -180,7 +180,7 @@ class CopiedBinariesIT {
 
             var refused = machine("").run("dr", "drill", "-c", "prod");
             assertThat(refused.exitCode()).isNotZero();
-            assertThat(refused.err()).contains("quorate etcd copy -c prod");
+            assertThat(refused.err()).contains("quorate etcd install -c prod --from-cluster");
             assertThat(directory.resolve("cache/copied")).doesNotExist();
         }
     }

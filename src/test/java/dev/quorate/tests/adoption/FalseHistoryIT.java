@@ -169,7 +169,7 @@ class FalseHistoryIT {
                         types -> types.contains("MinorityServing"));
                 assertThat(quorate.succeed("dr", "runbook", "-c", "prod").out())
                         .contains("only a minority of the known members");
-                quorate.run("backup", "window", "-c", "prod").expect(3);
+                quorate.run("backup", "status", "-c", "prod").expect(3);
                 etcd.etcdctl(first, "put", "foreign", "value");
                 prod.awaitArchived(2);
                 assertThat(prod.restored("--latest")).isEqualTo(data);

@@ -141,7 +141,7 @@ class HostileInputIT {
         var found =
                 quorate.succeed(
                         "backup",
-                        "find",
+                        "log",
                         "-c",
                         "prod",
                         "--deleted",
@@ -185,7 +185,7 @@ class HostileInputIT {
 
         assertThat(withIdentity("new", "backup log --key /k").expect(3).toString())
                 .contains("encrypted for " + old, "--identity FILE");
-        assertThat(withIdentity("new", "backup find --deleted /").expect(3).toString())
+        assertThat(withIdentity("new", "backup log --deleted /").expect(3).toString())
                 .contains("encrypted for " + old);
         var verified = withIdentity("new", "backup verify --all").expect(0);
         assertThat(verified.out()).contains("checksum", "structure");

@@ -351,7 +351,7 @@ class OwnerChangesIT {
             etcd.restart(etcd.member(1), VERSION);
             prod.assertArchivesWrites();
 
-            assertThat(prod.status().expect(0).out()).contains("(etcd 3.6.16, external)");
+            assertThat(prod.status().expect(0).out()).contains("(etcd 3.6.16, adopted)");
             assertThat(prod.lineage()).isEqualTo(lineage);
             assertThat(prod.window().path("gaps")).isEmpty();
             quorate.succeed("dr", "drill", "-c", "prod");

@@ -375,7 +375,7 @@ class StatelessDaemonIT {
     private JsonNode awaitArchived(long revision) {
         return await(
                 "revision " + revision + " in the store",
-                () -> quorate.run("backup", "window", "-c", "prod", "-o", "json").json(),
+                () -> quorate.run("backup", "status", "-c", "prod", "-o", "json").json(),
                 window -> window.at("/items/0/lastRevision").asLong(0) >= revision);
     }
 

@@ -74,7 +74,7 @@ final class DigestBench {
             System.out.printf(
                     "%d deletions and one later change archived after %s (goal 15s)%n",
                     DELETED_KEYS, Text.seconds(deleting.elapsed()));
-            System.out.print(quorate.succeed("backup", "window", "-c", "bench").out());
+            System.out.print(quorate.succeed("backup", "status", "-c", "bench").out());
         }
     }
 

@@ -235,7 +235,7 @@ class TransientFaultsIT {
     private static void awaitGrace(DaemonTestCluster fixture) {
         fixture.awaitDecision(
                 "a grace period",
-                decision -> decision.path("reason").asString("").contains("after a grace period"));
+                decision -> decision.path("message").asString("").contains("after a grace period"));
     }
 
     /// Split votes add terms, so the number of elections has only a lower bound.

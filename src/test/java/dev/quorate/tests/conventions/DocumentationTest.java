@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
+import dev.quorate.StableCode;
 
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +43,7 @@ class DocumentationTest {
     private static final Pattern PACKAGE = Pattern.compile("dev\\.quorate(\\.[a-z]\\w*)+");
     private static final Pattern VARIABLE = Pattern.compile("\\bQUORATE_[A-Z][A-Z_]*[A-Z]\\b");
 
-    private static final Pattern ERROR_CODE_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| \\S");
+    private static final Pattern ERROR_CODE_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| `?(\\w+)");
 
     /// The markers are split so that this file does not match.
     private static final Pattern UNFINISHED =
@@ -135,9 +136,17 @@ class DocumentationTest {
         String reference =
                 Repository.read(repository.root().resolve("docs/reference/error-codes.md"));
 
-        assertThat(ERROR_CODE_ROW.matcher(reference).results().map(row -> row.group(1)))
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(ErrorCode.values()).map(ErrorCode::name).toList());
+        Stream<String> codes =
+                Stream.of(StableCode.values()).map(code -> code + " " + code.failure().exitCode());
+        Stream<String> reasons =
+                Stream.of(ErrorCode.values()).map(reason -> reason + " " + reason.stable());
+
+        assertThat(
+                        ERROR_CODE_ROW
+                                .matcher(reference)
+                                .results()
+                                .map(row -> row.group(1) + " " + row.group(2)))
+                .containsExactlyInAnyOrderElementsOf(Stream.concat(codes, reasons).toList());
     }
 
     @Test

@@ -73,7 +73,8 @@ final class OpenApi {
                     new Path(
                             CLUSTER + "/window",
                             "window",
-                            "The result of `quorate backup window`; reads the backup store",
+                            "The recovery window of `quorate backup status`; reads the backup"
+                                    + " store",
                             WindowInfo.class),
                     new Path(
                             CLUSTER + "/schedules",

@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -190,7 +193,7 @@ class DashboardIT {
                         "/clusters", "cluster list",
                         "/clusters/{name}/history", "cluster history",
                         "/clusters/{name}/backups", "backup list",
-                        "/clusters/{name}/window", "backup window",
+                        "/clusters/{name}/window", "backup status",
                         "/clusters/{name}/schedules", "backup schedule list")
                 // The daemon may change something between the two reads.
                 .forEach((path, command) ->
@@ -198,11 +201,13 @@ class DashboardIT {
                                 .atMost(DEADLINE)
                                 .untilAsserted(() ->
                                         assertThat(api.get(path, 200))
-                                                .isEqualTo(
-                                                        QUORATE.run(
-                                                                        (command + " -o json")
-                                                                                .split(" "))
-                                                                .json())));
+                                                .isEqualTo(documentOf(command))));
+    }
+
+    /// The API serves the recovery window without the archive's lag, which needs the cluster.
+    private static JsonNode documentOf(String command) {
+        var document = (ObjectNode) QUORATE.run((command + " -o json").split(" ")).json();
+        return document.without("archive");
     }
 
     @Test

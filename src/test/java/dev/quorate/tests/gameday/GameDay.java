@@ -413,7 +413,7 @@ public final class GameDay implements AutoCloseable {
         assertThat(restored.json().path("verification").path("revision").asLong())
                 .as("the latest restorable revision")
                 .isGreaterThanOrEqualTo(revision);
-        succeed("cluster plan -c prod -f " + storedSpec());
+        succeed("cluster apply -c prod --dry-run -f " + storedSpec());
     }
 
     @Override

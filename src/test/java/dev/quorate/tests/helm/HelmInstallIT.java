@@ -75,7 +75,7 @@ class HelmInstallIT {
         }
         assertThat(release.succeed("dr", "drill", "-c", "prod").out())
                 .containsIgnoringCase("passed");
-        assertThat(release.succeed("backup", "window", "-c", "prod").out())
+        assertThat(release.succeed("backup", "status", "-c", "prod").out())
                 .doesNotContainIgnoringCase("gap");
         release.uninstall();
 

@@ -138,11 +138,11 @@ public final class HelmRelease {
                 .pollInSameThread()
                 .pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> {
-                    var status = succeed("backup", "archive", "status", "-c", "prod", "-o", "json");
-                    assertThat(status.json().path("archivedRevision").asLong(0))
+                    var status = succeed("backup", "status", "-c", "prod", "-o", "json");
+                    assertThat(status.json().at("/archive/archivedRevision").asLong(0))
                             .as(status.toString())
                             .isGreaterThanOrEqualTo(revision);
-                    assertThat(status.json().at("/daemon/running").asBoolean(false))
+                    assertThat(status.json().at("/archive/daemon/running").asBoolean(false))
                             .as(status.toString())
                             .isTrue();
                 });

@@ -149,7 +149,7 @@ class BackupInspectionIT {
         var found =
                 fixture.quorate.succeed(
                         "backup",
-                        "find",
+                        "log",
                         "-c",
                         ArchivedCluster.NAME,
                         "--deleted",

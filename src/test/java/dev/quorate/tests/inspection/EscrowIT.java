@@ -157,7 +157,7 @@ class EscrowIT {
         archive("after");
 
         run(next, "backup verify --all -c dev --identity " + keys.identity()).expect(0);
-        assertThat(run(next, "backup window -c dev").expect(0).out())
+        assertThat(run(next, "backup status -c dev").expect(0).out())
                 .doesNotContainIgnoringCase("gap");
     }
 
@@ -218,7 +218,8 @@ class EscrowIT {
         assertThat(recovered.out())
                 .contains("members: 1 -> 3", "-> 99", "-> file://" + store, "HEALTHY");
         assertThat(recovered.err()).contains("replaced with an older copy");
-        assertThat(run(next, "cluster plan -c dev").out()).doesNotContainIgnoringCase("remove");
+        assertThat(run(next, "cluster apply -c dev --dry-run").out())
+                .doesNotContainIgnoringCase("remove");
     }
 
     @Test
@@ -248,7 +249,7 @@ class EscrowIT {
             assertThat(recovered.out())
                     .contains("Recovered cluster \"a\"", "Recovered cluster \"b\"");
             assertThat(recovered.err())
-                    .contains("Skipped cluster \"untrusted\"", "quorate cluster adopt plain");
+                    .contains("Skipped cluster \"untrusted\"", "quorate cluster adopt -c plain");
             assertThat(next.stateRoot().resolve("clusters/untrusted")).doesNotExist();
             run(next, "backup now -c b").expect(0);
             run(next, "backup verify --all -c b").expect(0);

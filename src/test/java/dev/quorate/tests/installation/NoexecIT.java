@@ -99,7 +99,7 @@ class NoexecIT {
     }
 
     private String archive() {
-        return quorate.run("backup", "archive", "status", "-c", "dev", "-o", "json").out();
+        return quorate.run("backup", "status", "-c", "dev", "-o", "json").out();
     }
 
     @Test

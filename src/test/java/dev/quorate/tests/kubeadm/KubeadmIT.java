@@ -72,8 +72,10 @@ class KubeadmIT {
                     .atMost(Duration.ofMinutes(2))
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() ->
-                            node.run(KEYS + "quorate backup archive status -c prod").exitCode()
-                                    == 0);
+                            node.run(KEYS + "quorate backup status -c prod -o json")
+                                    .json()
+                                    .at("/archive/archivedRevision")
+                                    .isNumber());
 
             kubernetes.kubectl(node, "create", "namespace", "shop");
             kubernetes.kubectl(
@@ -106,7 +108,7 @@ class KubeadmIT {
                                             .exitCode()
                                     == 0);
             assertThat(run(node, "quorate cluster status prod").expect(0).out())
-                    .contains("external", "1/1 healthy")
+                    .contains("adopted", "1/1 healthy")
                     .doesNotContain("daemon is not running");
 
             var restored =
@@ -214,7 +216,7 @@ class KubeadmIT {
                         quorate.stateRoot(),
                         InstantSource.system(),
                         Map.of("QUORATE_CACHE", directory.resolve("cache").toString()));
-        assertThat(ownCache.succeed("etcd", "copy", "-c", "remote").err())
+        assertThat(ownCache.succeed("etcd", "install", "--from-cluster", "-c", "remote").err())
                 .contains("of process %s on h1".formatted(hosts.host(1).succeed("pgrep -x etcd")));
     }
 

@@ -114,7 +114,7 @@ public class KubeadmRestoreIT {
         long later = create("later");
         awaitArchived(later);
         var lineage = status().path("lineage").asString();
-        var gaps = json("backup window -c prod").path("gaps");
+        var gaps = json("backup status -c prod").path("gaps");
         // Only a new list shows this client that the object is gone: no event says so.
         first.succeed(
                 "systemd-run -u watcher -r kubectl --kubeconfig /etc/kubernetes/admin.conf -v 6"
@@ -155,7 +155,7 @@ public class KubeadmRestoreIT {
         long discarded = create("discarded");
         awaitArchived(discarded);
         assertThat(status().path("lineage").asString()).isNotEqualTo(lineage);
-        assertThat(json("backup window -c prod").path("gaps")).isEqualTo(gaps);
+        assertThat(json("backup status -c prod").path("gaps")).isEqualTo(gaps);
         assertThat(run("cluster status prod").toString()).doesNotContain("outside Quorate");
         assertThat(run("cluster history -c prod").expect(0).out())
                 .contains("restore", "3/3 API servers ready");
@@ -379,7 +379,7 @@ public class KubeadmRestoreIT {
     private static void awaitStreaming() {
         await(
                 "the archiver to stream",
-                () -> json("backup archive status -c prod"),
+                () -> json("backup status -c prod").path("archive"),
                 status -> status.path("daemon").path("state").asString().equals("streaming"));
     }
 

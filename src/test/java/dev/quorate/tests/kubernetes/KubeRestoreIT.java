@@ -96,7 +96,7 @@ class KubeRestoreIT {
         var found =
                 quorate.succeed(
                                 "backup",
-                                "find",
+                                "log",
                                 "-c",
                                 "prod",
                                 "--deleted",

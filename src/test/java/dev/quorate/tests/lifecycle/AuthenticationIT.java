@@ -47,7 +47,8 @@ class AuthenticationIT {
         etcdctl("auth", "enable");
 
         assertThat(quorate.succeed("cluster", "status", "-c", "dev").out()).contains("HEALTHY");
-        assertThat(quorate.succeed("cluster", "plan", "-c", "dev").out()).contains("Nothing to do");
+        assertThat(quorate.succeed("cluster", "apply", "--dry-run", "-c", "dev").out())
+                .contains("Nothing to do");
         quorate.succeed("backup", "now", "-c", "dev");
 
         ClusterPki.open(quorate.stateRoot().resolve("clusters/dev/pki"))

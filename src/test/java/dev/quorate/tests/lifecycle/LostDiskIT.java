@@ -46,7 +46,7 @@ class LostDiskIT {
                             "Nothing was changed.",
                             "quorate member replace disk-2 -c disk");
             var refusal = quorate.run("member", "start", "local-2", "-c", "disk", "-o", "json");
-            assertThat(refusal.expect(6).json().path("code").asString()).isEqualTo("DATA_LOST");
+            assertThat(refusal.expect(6).json().path("reason").asString()).isEqualTo("DATA_LOST");
             Leftovers.expectNone(cluster, List.of("local-1", "local-3"));
             quorate.run("cluster", "status", "disk").expect(3);
             assertThat(ManagedCluster.each(cluster.status(), "state"))

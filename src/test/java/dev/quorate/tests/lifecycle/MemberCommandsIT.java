@@ -117,7 +117,8 @@ class MemberCommandsIT {
                         .expect(0);
         assertThat(applied.out()).contains("3/3 members healthy");
         assertThat(applied.err()).contains("expected 3221225472", "Stopped single-1");
-        assertThat(quorate.succeed("cluster", "plan", NAME).out()).contains("Nothing to do");
+        assertThat(quorate.succeed("cluster", "apply", "--dry-run", NAME).out())
+                .contains("Nothing to do");
         expectVoters(cluster, 3);
     }
 

@@ -59,11 +59,16 @@ class SpecFileIT {
 
     @Test
     void localHostsKeepTheirChosenPortsAndDirectories() throws IOException {
-        var same = QUORATE.succeed("cluster", "plan", "-f", file(ENCRYPTED));
+        var same =
+                QUORATE.succeed(
+                        "cluster", "apply", "--dry-run", "-c", "short", "-f", file(ENCRYPTED));
         var larger =
                 QUORATE.succeed(
                         "cluster",
-                        "plan",
+                        "apply",
+                        "--dry-run",
+                        "-c",
+                        "short",
                         "-f",
                         file(
                                 ENCRYPTED.replace(
@@ -111,7 +116,7 @@ class SpecFileIT {
         var stored = cluster.directory().resolve("cluster.yaml");
         var plain = file(PLAIN);
 
-        var plan = QUORATE.succeed("cluster", "plan", "-f", plain);
+        var plan = QUORATE.succeed("cluster", "apply", "--dry-run", "-c", "short", "-f", plain);
         assertThat(plan.err())
                 .contains("- backup.encryption.recipients: " + KEY + "  (weakens protection)");
         assertThat(plan.out()).contains("Would update 1 field of the spec");

@@ -153,7 +153,7 @@ class UpgradeIT {
             writer.verifyAllPresent(cluster);
             awaitArchived(put(cluster, "after"));
             assertThat(
-                            quorate.succeed("backup", "window", "-c", "chain", "-o", "json")
+                            quorate.succeed("backup", "status", "-c", "chain", "-o", "json")
                                     .json()
                                     .path("gaps"))
                     .isEmpty();
@@ -338,7 +338,8 @@ class UpgradeIT {
             apply(cluster, valid).expect(0);
 
             assertThat(storedSpec(cluster)).contains("max-request-bytes");
-            assertThat(quorate.succeed("cluster", "plan", "flags").out()).contains("Nothing to do");
+            assertThat(quorate.succeed("cluster", "apply", "--dry-run", "flags").out())
+                    .contains("Nothing to do");
             assertThat(cluster.memberProcesses())
                     .hasSize(3)
                     .allSatisfy(member ->
@@ -414,7 +415,7 @@ class UpgradeIT {
                 .pollInterval(Duration.ofMillis(500))
                 .until(() ->
                         quorate
-                                .run("backup", "window", "-c", "chain", "-o", "json")
+                                .run("backup", "status", "-c", "chain", "-o", "json")
                                 .json()
                                 .findValues("lastRevision")
                                 .stream()

@@ -92,7 +92,7 @@ class ExternalMaintenanceIT {
             awaitArchived(client.put("/last", new byte[1]));
             daemon.kill();
 
-            var window = run("backup window -c prod -o json").expect(0).json();
+            var window = run("backup status -c prod -o json").expect(0).json();
             assertThat(window.findValues("gaps"))
                     .as(window.toString())
                     .isNotEmpty()
@@ -107,8 +107,9 @@ class ExternalMaintenanceIT {
         await(
                 "revision %d in the archive".formatted(revision),
                 () ->
-                        run("backup archive status -c prod -o json")
+                        run("backup status -c prod -o json")
                                 .json()
+                                .path("archive")
                                 .path("daemon")
                                 .path("archivedRevision")
                                 .asLong(),
@@ -121,7 +122,7 @@ class ExternalMaintenanceIT {
             adopt(etcd);
             var test = "cluster loadtest -c prod --rate 50 --duration 2s --quota 16MiB";
             run(test + " --yes").expect(7);
-            run(test + " --failover --confirm prod").expectRefusal(6, "is external");
+            run(test + " --failover --confirm prod").expectRefusal(6, "is adopted");
             var result = run(test + " --confirm prod -o json");
             assertThat(result.json().path("operations"))
                     .as(result.toString())

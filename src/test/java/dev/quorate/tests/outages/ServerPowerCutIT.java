@@ -48,7 +48,7 @@ class ServerPowerCutIT {
                 assertThat(ManagedCluster.each(cluster.status(), "id")).isEqualTo(ids);
                 awaitArchived(writer);
                 assertThat(
-                                quorate.succeed("backup", "window", "-c", "prod", "-o", "json")
+                                quorate.succeed("backup", "status", "-c", "prod", "-o", "json")
                                         .json()
                                         .required("gaps"))
                         .isEmpty();

@@ -181,7 +181,7 @@ class ServerRepairIT {
             members.forEach(host -> host.succeed(dropManager));
             awaitProbeAfter(GRACE.multipliedBy(3));
             assertThat(status().expect(10).toString())
-                    .contains("quorate host check -c prod")
+                    .contains("quorate doctor -c prod")
                     .doesNotContain("restore plan");
             members.forEach(host -> host.succeed("iptables -F"));
 
@@ -284,7 +284,7 @@ class ServerRepairIT {
                                 .out(),
                 out -> out.contains("written"));
         assertThat(
-                        quorate.succeed("backup", "window", "-c", "prod", "-o", "json")
+                        quorate.succeed("backup", "status", "-c", "prod", "-o", "json")
                                 .json()
                                 .required("gaps"))
                 .isEmpty();

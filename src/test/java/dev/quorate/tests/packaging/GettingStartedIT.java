@@ -140,7 +140,7 @@ class GettingStartedIT {
             for (var command : guide.scripts().getFirst().lines().toList()) {
                 var run = type(manager, ETCD + command);
                 // A slow disk is a warning.
-                run.expect(command.contains("host check") && run.exitCode() == 3 ? 3 : 0);
+                run.expect(command.contains("doctor -f") && run.exitCode() == 3 ? 3 : 0);
             }
 
             assertThat(manager.succeed("quorate cluster status prod")).contains("3/3 healthy");

@@ -80,7 +80,7 @@ class PackageUpgradeIT {
                         () -> manager.run("quorate restore plan -c prod --to-revision " + point),
                         run -> run.exitCode() == 0);
                 assertThat(
-                                manager.run("quorate backup window -c prod -o json")
+                                manager.run("quorate backup status -c prod -o json")
                                         .json()
                                         .required("gaps"))
                         .isEmpty();

@@ -97,7 +97,7 @@ class AutomaticRepairIT {
                     "the daemon waits for the member",
                     decision ->
                             decision.path("kind").asString().equals("waiting")
-                                    && decision.path("reason")
+                                    && decision.path("message")
                                             .asString()
                                             .endsWith("to become healthy"));
         } finally {
@@ -126,7 +126,8 @@ class AutomaticRepairIT {
         fixture.cluster().wipe("local-3");
         fixture.awaitDecision(
                 "the daemon reports the maintenance",
-                decision -> decision.path("reason").asString().contains("is in maintenance until"));
+                decision ->
+                        decision.path("message").asString().contains("is in maintenance until"));
         Awaitility.await("no steps for longer than the grace period")
                 .during(DaemonTestCluster.GRACE.multipliedBy(3))
                 .atMost(Duration.ofMinutes(1))
@@ -141,7 +142,7 @@ class AutomaticRepairIT {
         fixture.awaitHealthy();
         QUORATE.succeed("cluster", "pause", "heal", "--reason", "inspection", "--yes");
         fixture.awaitDecision(
-                "paused", decision -> decision.path("code").asString().equals("PAUSED"));
+                "paused", decision -> decision.path("reason").asString().equals("PAUSED"));
         fixture.cluster().process("local-3").kill();
 
         QUORATE.succeed("member", "start", "local-3", "-c", "heal", "--yes");
@@ -149,7 +150,7 @@ class AutomaticRepairIT {
         QUORATE.succeed("cluster", "resume", "heal", "--yes");
         fixture.awaitDecision(
                 "the member stays stopped",
-                decision -> decision.path("code").asString().equals("STOPPED"));
+                decision -> decision.path("reason").asString().equals("STOPPED"));
         assertThat(fixture.cluster().memberProcesses()).hasSize(2);
         assertThat(ManagedCluster.each(fixture.status(), "state"))
                 .containsExactlyInAnyOrder("HEALTHY", "HEALTHY", "STOPPED");
@@ -160,7 +161,7 @@ class AutomaticRepairIT {
 
         assertThat(fixture.history("pause")).hasSize(1);
         assertThat(fixture.history("refuse"))
-                .extracting(item -> item.path("code").asString())
+                .extracting(item -> item.path("reason").asString())
                 .containsSubsequence(List.of("PAUSED", "STOPPED"));
     }
 }

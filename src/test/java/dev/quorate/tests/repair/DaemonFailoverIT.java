@@ -81,10 +81,10 @@ class DaemonFailoverIT {
 
         fixture.awaitDecision(
                 "quorum loss is reported",
-                decision -> decision.path("code").asString().equals("QUORUM_LOST"));
+                decision -> decision.path("reason").asString().equals("QUORUM_LOST"));
 
         var decision = fixture.decision();
-        assertThat(decision.path("reason").asString())
+        assertThat(decision.path("message").asString())
                 .contains("majority-1", "majority-2", "missing");
         assertThat(RemedyJson.text(decision.path("remedy")))
                 .contains("quorate restore plan -c majority");

@@ -130,7 +130,7 @@ public record DaemonTestCluster(Quorate quorate, ManagedCluster cluster) {
         Awaitility.await("three healthy voters, with manual restarts")
                 .atMost(DEADLINE)
                 .until(() -> {
-                    var code = decision().path("code").asString("");
+                    var code = decision().path("reason").asString("");
                     if (code.equals("CRASH_LOOP") || System.nanoTime() > manualRestartAt) {
                         startAll();
                     }
@@ -233,12 +233,12 @@ public record DaemonTestCluster(Quorate quorate, ManagedCluster cluster) {
 
     /// Waits until the daemon has refused with this code for longer than the grace period.
     public JsonNode awaitRefusal(String code) {
-        awaitDecision(code, decision -> decision.path("code").asString("").equals(code));
+        awaitDecision(code, decision -> decision.path("reason").asString("").equals(code));
         Awaitility.await("still " + code)
                 .during(GRACE.multipliedBy(2))
                 .atMost(DEADLINE)
                 .pollInterval(Duration.ofMillis(200))
-                .until(() -> decision().path("code").asString("").equals(code));
+                .until(() -> decision().path("reason").asString("").equals(code));
         return decision();
     }
 

@@ -93,7 +93,7 @@ class DataLossDetectionIT {
         fixture.cli().succeed("cluster", "resume", "noloss", "--yes");
 
         var decision = fixture.awaitRefusal("VOLUME_MISSING");
-        assertThat(decision.path("reason").asString()).contains("was on device 8:17");
+        assertThat(decision.path("message").asString()).contains("was on device 8:17");
         assertThat(RemedyJson.text(decision.path("remedy"))).contains("mount the volume");
         assertThat(ManagedCluster.each(fixture.status(), "state")).contains("UNKNOWN");
 
@@ -132,7 +132,7 @@ class DataLossDetectionIT {
                         .start();
         try {
             var decision = fixture.awaitRefusal("DRIFT");
-            assertThat(decision.path("reason").asString())
+            assertThat(decision.path("message").asString())
                     .contains("--max-txn-ops=200 is not in the spec");
             assertThat(byHand.isAlive()).isTrue();
             fixture.cli().succeed("member", "restart", "local-2", "-c", "noloss", "--yes");
@@ -142,7 +142,8 @@ class DataLossDetectionIT {
 
         fixture.awaitHealthyDecision();
         assertThat(fixture.history("refuse"))
-                .anySatisfy(said -> assertThat(said.path("code").asString("")).isEqualTo("DRIFT"));
+                .anySatisfy(
+                        said -> assertThat(said.path("reason").asString("")).isEqualTo("DRIFT"));
     }
 
     @Test
@@ -159,7 +160,7 @@ class DataLossDetectionIT {
         try {
             fixture.awaitDecision(
                     "no quorum",
-                    decision -> decision.path("reason").asString().contains("waiting for quorum"));
+                    decision -> decision.path("message").asString().contains("waiting for quorum"));
             Awaitility.await("no steps for longer than the grace period")
                     .during(DaemonTestCluster.GRACE.multipliedBy(3))
                     .atMost(Duration.ofMinutes(1))
@@ -187,7 +188,7 @@ class DataLossDetectionIT {
         }
         try {
             var refusal = fixture.awaitRefusal("QUORUM_UNCONFIRMED");
-            assertThat(refusal.path("reason").asString()).contains("no action is taken");
+            assertThat(refusal.path("message").asString()).contains("no action is taken");
             assertThat(RemedyJson.text(refusal.path("remedy")))
                     .contains("quorate cluster status -c noloss");
         } finally {

@@ -87,7 +87,7 @@ class MemberFaultsIT {
                             .formatted(fixture.status().path("clusterId").asString());
             fixture.awaitDecision(
                     "the port conflict and the foreign cluster ID",
-                    decision -> decision.path("reason").asString().matches(named));
+                    decision -> decision.path("message").asString().matches(named));
             assertThat(foreign.isAlive()).isTrue();
         } finally {
             foreign.destroyForcibly();
@@ -148,9 +148,9 @@ class MemberFaultsIT {
             // etcd frees some space when it exits, so it may restart once or twice.
             var frozen =
                     writeUntil(decision ->
-                            decision.path("code").asString("").equals("CRASH_LOOP")
-                                    && decision.path("reason").asString().contains("disk full"));
-            assertThat(frozen.path("reason").asString()).contains("MiB free in");
+                            decision.path("reason").asString("").equals("CRASH_LOOP")
+                                    && decision.path("message").asString().contains("disk full"));
+            assertThat(frozen.path("message").asString()).contains("MiB free in");
             assertThat(RemedyJson.text(frozen.path("remedy")))
                     .contains("quorate member quarantine list");
             assertThat(stepsOtherThanRestarts()).isEqualTo(steps);
@@ -182,7 +182,7 @@ class MemberFaultsIT {
             volume.unmount();
             fixture.cli().succeed("cluster", "resume", "trouble", "--yes");
 
-            assertThat(fixture.awaitRefusal("VOLUME_MISSING").path("reason").asString())
+            assertThat(fixture.awaitRefusal("VOLUME_MISSING").path("message").asString())
                     .contains("was on device");
 
             volume.mount();
@@ -216,7 +216,7 @@ class MemberFaultsIT {
 
         fixture.awaitDecision(
                 "the unexpected learner is reported",
-                decision -> decision.path("reason").asString("").contains("unexpected learner"));
+                decision -> decision.path("message").asString("").contains("unexpected learner"));
         fixture.awaitHealthyDecision();
 
         assertThat(ManagedCluster.each(fixture.status(), "id")).isEqualTo(ids);
@@ -238,8 +238,8 @@ class MemberFaultsIT {
 
         fixture.awaitDecision(
                 "the daemon waits for the member",
-                decision -> decision.path("reason").asString().contains("to become healthy"));
-        assertThat(fixture.awaitRefusal("NOT_SERVING").path("reason").asString())
+                decision -> decision.path("message").asString().contains("to become healthy"));
+        assertThat(fixture.awaitRefusal("NOT_SERVING").path("message").asString())
                 .contains("it is not replaced automatically");
         DaemonTestCluster.signal(byHand.pid(), "CONT");
         fixture.awaitHealthy();
@@ -325,7 +325,7 @@ class MemberFaultsIT {
     /// Keeps writing, because a member on a full disk works as long as its database fits in the
     /// space already allocated.
     private static void writeUntilDaemonReports(String cause) {
-        writeUntil(decision -> decision.path("reason").asString().contains(cause));
+        writeUntil(decision -> decision.path("message").asString().contains(cause));
     }
 
     private static JsonNode writeUntil(Predicate<JsonNode> wanted) {

@@ -320,7 +320,7 @@ class PointInTimeIT {
                     restore(gapped, "plan", "--to-revision", "" + lost, "--as", "x", "--local", "1")
                             .expect(8);
             assertThat(refused.json().path("reachable").asBoolean()).isFalse();
-            assertThat(refused.json().path("code").asString()).isEqualTo("TARGET_IN_GAP");
+            assertThat(refused.json().path("reason").asString()).isEqualTo("TARGET_IN_GAP");
             var nearest = refused.json().path("nearest");
             assertThat(nearest.path("before").path("revision").asLong()).isEqualTo(archived);
             assertThat(nearest.path("after").path("revision").asLong()).isEqualTo(compacted);

@@ -391,7 +391,7 @@ class RestoreIT {
                             "$ quorate cluster create",
                             "$ quorate backup now",
                             "The daemon replaced demo-",
-                            "$ quorate backup find -c demo --deleted config/",
+                            "$ quorate backup log -c demo --deleted config/",
                             "the deletion began at revision",
                             "$ quorate restore keys -c demo --prefix config/ --to-revision",
                             "All 3 deleted keys are back",

@@ -480,9 +480,9 @@ class TamperedStoreIT {
                         "backup show " + id,
                         "backup verify",
                         "backup verify --all",
-                        "backup window",
+                        "backup status",
                         "backup log --key planted",
-                        "backup find --deleted planted",
+                        "backup log --deleted planted",
                         "kube deleted",
                         "dr status")) {
             var run = elsewhere.run((report + " -o json" + there).split(" ")).expect(3);

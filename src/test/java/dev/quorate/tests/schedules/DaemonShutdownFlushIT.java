@@ -57,7 +57,7 @@ class DaemonShutdownFlushIT {
     }
 
     private JsonNode status() throws Exception {
-        return quorate.run("backup", "archive", "status", "-c", "ended", "-o", "json").json();
+        return quorate.run("backup", "status", "-c", "ended", "-o", "json").json().path("archive");
     }
 
     private JsonNode archiver() throws Exception {

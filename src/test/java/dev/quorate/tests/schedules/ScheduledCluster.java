@@ -181,7 +181,7 @@ public record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
     }
 
     JsonNode window() {
-        return cli().succeed("backup", "window", "-c", cluster.name(), "-o", "json").json();
+        return cli().succeed("backup", "status", "-c", cluster.name(), "-o", "json").json();
     }
 
     /// Backdates the cluster, because no run is due before its creation time.

@@ -246,7 +246,8 @@ class SecondaryStoreIT {
         cluster.run("backup copy -c prod").expect(0);
         assertThat(cluster.run("backup accept-loss -c prod").out()).contains("Nothing is missing");
 
-        cluster.run("backup prune -c prod --keep 1 --window 1s --yes" + there).expect(0);
+        cluster.run("backup prune -c prod --keep 1 --window 1s --yes --confirm prod" + there)
+                .expect(0);
         assertThat(cluster.run("backup list -c prod" + there).out()).doesNotContain(oldest);
         try (var files = Files.walk(quorate.stateRoot().resolve("store/prod/snapshots"))) {
             for (var folder : files.filter(each -> each.toString().endsWith(oldest)).toList()) {
@@ -272,7 +273,7 @@ class SecondaryStoreIT {
                                                 .formatted(root.resolve("second"))));
         var copy = "backup copy -c prod %s --to file://%s".formatted(old, root.resolve("second"));
 
-        assertThat(cluster.run("cluster plan prod -f " + spec).expect(0).err())
+        assertThat(cluster.run("cluster apply -c prod --dry-run -f " + spec).expect(0).err())
                 .contains("older backups stay behind", "quorate " + copy + "\n");
         cluster.run("cluster apply -c prod --confirm prod -f " + spec).expect(0);
         assertThat(cluster.run("restore plan -c prod --latest").err())

@@ -13,6 +13,7 @@ import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 
 /// Tests the decisions of an in-place restore, an undo and a quorum recovery.
@@ -357,6 +358,24 @@ class RecoveryScenariosTest {
 
             assertThat(story.run("dr recover-quorum --dry-run").err())
                     .contains("The store has a newer escrow");
+        });
+    }
+
+    @Test
+    void inPlacePlanChangesNothingAndSuggestsTheRestore() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Set<String> before = Set.copyOf(story.keys());
+
+            var plan = story.run(restore.replace("restore run", "restore plan")).expect(0);
+
+            assertThat(plan.out())
+                    .containsSubsequence("Discards", "stop prod-", "Nothing was changed");
+            assertThat(story.keys()).containsAll(before);
+
+            String next = plan.err().replaceFirst("(?s).*next: +quorate ", "").strip();
+            story.day.run(List.of(next.split(" "))).expect(0);
+            assertThat(story.keys().containsAll(before)).isFalse();
         });
     }
 }

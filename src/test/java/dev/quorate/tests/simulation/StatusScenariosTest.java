@@ -269,7 +269,7 @@ class StatusScenariosTest {
                                                     "NoFailureTolerance")
                                             .path("next")))
                     .isEqualTo("quorate dr runbook -c prod");
-            assertThat(story.run("member replace prod-2").expect(6).err()).contains("is external");
+            assertThat(story.run("member replace prod-2").expect(6).err()).contains("is adopted");
             story.deployment.site.kill(3);
             story.deployment.pass(4);
             story.expect("CRITICAL", "QuorumLost", "MemberUnhealthy");
@@ -425,5 +425,19 @@ class StatusScenariosTest {
                             host.localDataDir()));
         }
         return spec.withHosts(hosts);
+    }
+
+    @Test
+    void backupStatusShowsTheWindowWithOrWithoutTheCluster() throws IOException {
+        Story.play(story -> {
+            var running = story.run("backup status -o json").expect(0).json();
+            story.deployment.serving().forEach(story.deployment.site::kill);
+
+            assertThat(running.at("/items/0/lastRevision").asLong())
+                    .isPositive()
+                    .isLessThan(running.at("/archive/clusterRevision").asLong());
+            assertThat(story.run("backup status").expect(0).out())
+                    .containsSubsequence("Local", "revision unknown", "FIRST REV");
+        });
     }
 }

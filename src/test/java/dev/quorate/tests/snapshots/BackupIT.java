@@ -299,9 +299,10 @@ class BackupIT {
         var rule = new String[] {"backup", "prune", "-c", "dev", "--keep", "1", "--window", "0s"};
 
         var planned = quorate(with(concat(store, "--dry-run"), rule)).expect(0);
-        assertThat(quorate(with(store, rule)).expect(7).err()).contains("more than half");
+        assertThat(quorate(with(concat(store, "--yes"), rule)).expect(7).err())
+                .contains("more than half");
         var before = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
-        quorate(with(concat(store, "--yes"), rule)).expect(0);
+        quorate(with(concat(store, "--confirm=dev"), rule)).expect(0);
         var after = quorate(with(store, "backup", "list", "-c", "dev", "-o", "json")).json();
 
         assertThat(planned.out()).contains("Would remove 2 of 3 backups");

@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Breaks servers in each way that `host check` detects.
+/// Breaks servers in each way that `doctor -c NAME` detects.
 class HostCheckIT {
     private static final String NO_CHANGE = "Nothing was changed.";
 
@@ -231,7 +231,7 @@ class HostCheckIT {
         var journal = cluster.journalLines();
 
         // The cluster's own members, ports and data are not failures.
-        assertThat(results(quorate.run("host", "check", "-c", "prod", "-o", "json"), "FAILED"))
+        assertThat(results(quorate.run("doctor", "-c", "prod", "-o", "json"), "FAILED"))
                 .containsOnlyKeys("h2 peer port", "h5 ssh");
         quorate.run("member", "add", "h4", "-c", "prod", "--yes")
                 .expectRefusal(6, blocked, NO_CHANGE);
@@ -266,7 +266,7 @@ class HostCheckIT {
     }
 
     private CommandRun check(String spec) throws IOException {
-        return quorate.run("host", "check", "-f", Fleet.file(quorate, spec), "-o", "json");
+        return quorate.run("doctor", "-f", Fleet.file(quorate, spec), "-o", "json");
     }
 
     /// Returns the values of the results with one status, by host and check.

@@ -150,7 +150,7 @@ class HostTrustIT {
                     .atMost(Duration.ofMinutes(2))
                     .until(() ->
                             WITH_CONFIG
-                                    .start("host", "check", "-c", "prod")
+                                    .start("doctor", "-c", "prod")
                                     .await(Duration.ofMinutes(1))
                                     .toString()
                                     .contains("no answer through the jump host"));

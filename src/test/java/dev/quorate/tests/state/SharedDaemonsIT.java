@@ -632,7 +632,7 @@ class SharedDaemonsIT {
                 },
                 restored -> writer.keys().stream().allMatch(key -> restored.contains(key + "\"")));
         assertThat(
-                        second.succeed("backup", "window", "-c", "prod", "-o", "json")
+                        second.succeed("backup", "status", "-c", "prod", "-o", "json")
                                 .json()
                                 .required("gaps"))
                 .isEmpty();
@@ -684,8 +684,9 @@ class SharedDaemonsIT {
         await(
                 "the archiver of daemon " + daemon.pid(),
                 () ->
-                        first.run("backup", "archive", "status", "-c", "prod", "-o", "json")
+                        first.run("backup", "status", "-c", "prod", "-o", "json")
                                 .json()
+                                .path("archive")
                                 .path("daemon"),
                 archiver ->
                         Instant.parse(
@@ -712,7 +713,7 @@ class SharedDaemonsIT {
     }
 
     private long lastStoredRevision() {
-        return withoutState("backup", "window").findValues("lastRevision").stream()
+        return withoutState("backup", "status").findValues("lastRevision").stream()
                 .mapToLong(JsonNode::asLong)
                 .max()
                 .orElseThrow();
@@ -724,7 +725,7 @@ class SharedDaemonsIT {
         prod.assertArchivesWrites();
         assertThat(prod.restored("--latest").keySet()).containsAll(writer.keys());
         assertThat(prod.window().path("gaps")).isEmpty();
-        second.succeed("backup", "window", "-c", "prod");
+        second.succeed("backup", "status", "-c", "prod");
     }
 
     private String get(String path, String token) throws IOException {

@@ -322,9 +322,9 @@ class SharedStateCommandsIT {
 
         var status =
                 machine("b", state.variables("spool"))
-                        .run("backup", "archive", "status", "-c", "prod", "-o", "json");
+                        .run("backup", "status", "-c", "prod", "-o", "json");
 
-        assertThat(status.json().at("/spool/segments").asInt()).isEqualTo(7);
+        assertThat(status.json().at("/archive/spool/segments").asInt()).isEqualTo(7);
     }
 
     @Test

@@ -71,8 +71,10 @@ class StateClusterIT {
             var daemon = shared.start("daemon", "run", "--listen", "off");
             await().atMost(Duration.ofMinutes(2))
                     .until(() ->
-                            shared.run("backup", "archive", "status", "-c", "other").exitCode()
-                                    == 0);
+                            shared.run("backup", "status", "-c", "other", "-o", "json")
+                                    .json()
+                                    .at("/archive/archivedRevision")
+                                    .isNumber());
             assertThat(
                             daemon.awaitCondition(() ->
                                     daemon.errors().contains("cannot authenticate /quorate/")))

@@ -239,7 +239,7 @@ class RansomwareIT {
                 .contains("critical", "backup 2")
                 .containsPattern("revision.* " + values.lastKey());
         var status = run("cluster status -c prod").expect(4);
-        run(first("quorate (backup window .*?)  #", status.out() + status.err())).expect(0);
+        run(first("quorate (backup status .*?)  #", status.out() + status.err())).expect(0);
         for (var revision : values.keySet()) {
             var file = directory.resolve(revision + ".db");
             onNewMachine(
@@ -278,7 +278,7 @@ class RansomwareIT {
         var snapshots = keys("prod/snapshots/");
         var segments = keys("prod/log/");
 
-        run("backup prune -c prod --keep 1 --window 1s --wait --yes").expect(0);
+        run("backup prune -c prod --keep 1 --window 1s --wait --yes --confirm prod").expect(0);
 
         assertThat(keys("prod/snapshots/")).hasSizeLessThan(snapshots.size());
         assertThat(keys("prod/log/")).hasSizeLessThan(segments.size());

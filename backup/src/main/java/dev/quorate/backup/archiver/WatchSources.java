@@ -11,7 +11,7 @@ public interface WatchSources {
     /// Returns the healthy members, followers first. The list may be empty.
     List<Endpoint> inOrder() throws IOException, InterruptedException;
 
-    /// Returns whether the cluster is external, so that it can be replaced without Quorate's
+    /// Returns whether the cluster is adopted, so that it can be replaced without Quorate's
     /// knowledge.
     default boolean mayBeRolledBack() {
         return false;

@@ -247,7 +247,7 @@ public final class Branches {
                                 "the backups of cluster %s have no branch '%s'"
                                         .formatted(stored.backups().cluster(), Text.printable(id)),
                                 "Nothing was changed.",
-                                Subcommand.BACKUP_WINDOW
+                                Subcommand.BACKUP_STATUS
                                         .on(stored.backups().cluster())
                                         .comment("lists the branches")));
     }

@@ -370,7 +370,7 @@ public final class ChangeLog {
                             + layout.segment(segment.lineage(), segment.name()),
                     "The segment is not archived yet and remains in the local spool.",
                     Remedy.check("check the backup store")
-                            .then(Subcommand.BACKUP_WINDOW.on(layout.cluster())));
+                            .then(Subcommand.BACKUP_STATUS.on(layout.cluster())));
         }
     }
 

@@ -189,7 +189,7 @@ public final class Pruner {
         return ErrorCode.HISTORY_FORKED.error(
                 "cannot prune: " + cause,
                 "Nothing was removed.",
-                Subcommand.BACKUP_WINDOW.on(backups.cluster()).comment("lists the branches"));
+                Subcommand.BACKUP_STATUS.on(backups.cluster()).comment("lists the branches"));
     }
 
     private static RetentionCandidate candidate(Backup backup, Catalog catalog) {
@@ -235,7 +235,7 @@ public final class Pruner {
                                     first.lineage(),
                                     Text.duration(policy.window())),
                     "Nothing was removed.",
-                    Subcommand.BACKUP_WINDOW.on(backups.cluster()));
+                    Subcommand.BACKUP_STATUS.on(backups.cluster()));
         }
     }
 

@@ -58,7 +58,7 @@ public record CurrentLineage(
     /// Records the lineage of a new backup, and adds an event to the cluster's history if it
     /// changed.
     ///
-    /// @param replaced the end of the previous lineage, if the cluster is external
+    /// @param replaced the end of the previous lineage, if the cluster is adopted
     /// @param restored whether the store shows that an in-place restore or a fork began this
     ///   lineage
     /// @return the message for the operator if the lineage changed

@@ -144,11 +144,13 @@ public final class Clusters {
                                         + String.join(", ", names),
                         names.isEmpty()
                                 ? Subcommand.CLUSTER_ADOPT
-                                        .with("NAME", "--discover")
+                                        .on("NAME")
+                                        .with("--discover")
                                         .comment("back up the etcd on this machine")
                                         .or(
                                                 Subcommand.CLUSTER_CREATE
-                                                        .with("NAME", "--local", "3")
+                                                        .on("NAME")
+                                                        .with("--local", "3")
                                                         .comment("create a cluster"))
                                         .then(ClusterRegistry.RECOVER_MANAGER)
                                 : Remedy.check(

@@ -1,17 +1,19 @@
 package dev.quorate.app;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.StableCode;
 
 import java.util.Map;
 
 /// An error as it appears in JSON output.
 ///
 /// @param kind always `Error`, which distinguishes it from other results
+/// @param reason the exact cause, which may change in any release
 public record ErrorResult(
         String kind,
-        ErrorCode code,
+        StableCode code,
+        String reason,
         int exit,
         String message,
         String unchanged,
@@ -20,7 +22,8 @@ public record ErrorResult(
     public static ErrorResult of(OperatorException error) {
         return new ErrorResult(
                 "Error",
-                error.code(),
+                error.code().stable(),
+                error.code().name(),
                 error.failure().exitCode(),
                 error.problem(),
                 error.unchanged(),

@@ -93,7 +93,7 @@ public final class DaemonLog {
     public static void failed(OperatorException failure) {
         LoggerFactory.getLogger(Daemon.class)
                 .atError()
-                .addKeyValue("code", failure.code().name())
+                .addKeyValue("reason", failure.code().name())
                 .addKeyValue("next", failure.remedy())
                 .log(failure.problem());
     }

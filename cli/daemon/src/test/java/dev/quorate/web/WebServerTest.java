@@ -102,7 +102,9 @@ class WebServerTest {
 
         assertThat(reply.status()).isEqualTo(401);
         assertThat(reply.header("WWW-Authenticate")).isEqualTo("Bearer");
-        assertThat(reply.text()).contains("{\"kind\":\"Error\",\"code\":\"UNAUTHENTICATED\"");
+        assertThat(reply.text())
+                .contains(
+                        "{\"kind\":\"Error\",\"code\":\"ACCESS_DENIED\",\"reason\":\"UNAUTHENTICATED\"");
     }
 
     @Test

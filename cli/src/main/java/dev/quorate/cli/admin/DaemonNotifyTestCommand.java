@@ -5,6 +5,7 @@ import dev.quorate.app.ResultJson;
 import dev.quorate.app.notify.NotificationService.Delivery;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -25,6 +26,7 @@ import java.io.IOException;
         footer = {"  quorate daemon notify-test", "  quorate daemon notify-test -o json"})
 public final class DaemonNotifyTestCommand extends BaseCommand {
     @Mixin private OutputOptions output;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -6,6 +6,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ServerOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.Daemon;
 import dev.quorate.daemon.DaemonLog;
@@ -62,7 +63,7 @@ public final class DaemonRunCommand extends BaseCommand {
             paramLabel = "FILE",
             arity = "1..*",
             description =
-                    "Register the external clusters in these specs at startup. Requires"
+                    "Register the adopted clusters in these specs at startup. Requires"
                             + " --signing-key.")
     private List<Path> specs = List.of();
 
@@ -73,6 +74,7 @@ public final class DaemonRunCommand extends BaseCommand {
     private @Nullable Path signingKey;
 
     @Mixin private ServerOptions server;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -96,7 +96,7 @@ public final class DaemonStatusCommand extends BaseCommand {
                         decision.label(),
                         Text.time(decision.since()),
                         decision.until().map(Text::time).orElse(""),
-                        decision.reason());
+                        decision.message());
                 decision.remedy().ifPresent(remedy -> next.add(naming(cluster.name(), remedy)));
             }
         }

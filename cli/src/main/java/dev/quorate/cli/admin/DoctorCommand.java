@@ -1,36 +1,84 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.Failure;
 import dev.quorate.app.doctor.Doctor;
+import dev.quorate.app.host.CheckStatus;
+import dev.quorate.app.host.ServerCheck;
+import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.host.SpecSource;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 
-/// Checks this machine and prints the results.
+/// Checks this machine or the servers of a cluster, and prints the results.
 @Command(
         name = "doctor",
         description = {
-            "Check whether this machine can run etcd clusters",
-            "Checks Java, etcd binaries, the state directory, disk space, fsync latency, the clock,"
-                + " ports, the open file limit, required programs, and the versioning and Object"
-                + " Lock of backup buckets. Changes nothing. To check servers, use quorate host"
-                + " check.",
-            "Exits with 3 if there are warnings, and with 4 if clusters cannot run on this machine."
+            "Check this machine, or the servers of a cluster",
+            "On this machine, checks Java, etcd binaries, the state directory, disk space, fsync"
+                    + " latency, the clock, ports, the open file limit, required programs, and the"
+                    + " versioning and Object Lock of backup buckets.",
+            "With -c or -f, checks the cluster's servers instead, if it has any: SSH, sudo,"
+                + " systemd, required programs, the architecture, addresses, ports, firewalls, the"
+                + " data directory, disk space, fsync latency and the clock. Commands that add a"
+                + " member run these checks automatically. On the hosts of an adopted cluster, only"
+                + " SSH and sudo are checked.",
+            "Makes no lasting changes. Exits with 3 if there are warnings, with 4 if a check fails,"
+                    + " and with 15 if SSH or sudo fails."
         },
-        footer = {"  quorate doctor", "  quorate doctor -o json"})
+        footer = {
+            "  quorate doctor",
+            "  quorate doctor -c prod",
+            "  quorate doctor -f prod.yaml -o json"
+        })
 public final class DoctorCommand extends BaseCommand {
+    @ArgGroup private SpecSource source = new SpecSource();
     @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var report = services().doctor().run();
+        if (!source.given()) {
+            return checkThisMachine();
+        }
+        Servers servers = Servers.readAny(clusters(), source.file, source.cluster);
+        if (servers.isEmpty()) {
+            terminal()
+                    .remark(
+                            "the cluster has no hosts that are reached over SSH; checking this"
+                                    + " machine");
+            return checkThisMachine();
+        }
+        return checkServers(servers);
+    }
+
+    private int checkServers(Servers servers) throws IOException {
+        ServerCheck.Report report = services().serverCheck(servers).run();
+        terminal()
+                .print(
+                        report,
+                        output.format,
+                        new ServerCheckView(terminal(), output.format)::print);
+        if (report.verdict() == CheckStatus.FAILED && report.accessFailed()) {
+            return Failure.HOST_ACCESS.exitCode();
+        }
+        return exitCode(report.verdict());
+    }
+
+    private int checkThisMachine() throws IOException, InterruptedException {
+        Doctor.Report report = services().doctor().run();
         terminal().print(report, output.format, this::printText);
-        return switch (report.verdict()) {
+        return exitCode(report.verdict());
+    }
+
+    private static int exitCode(CheckStatus verdict) {
+        return switch (verdict) {
             case OK -> ExitCode.DONE;
             case WARNING -> ExitCode.WARNINGS;
             case FAILED -> ExitCode.CRITICAL;

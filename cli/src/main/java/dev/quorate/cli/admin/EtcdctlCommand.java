@@ -2,6 +2,7 @@ package dev.quorate.cli.admin;
 
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.manager.release.EtcdBinary;
 
 import picocli.CommandLine.Command;
@@ -34,6 +35,7 @@ public final class EtcdctlCommand extends BaseCommand {
     private List<String> arguments = List.of();
 
     @Mixin private ClusterOption option;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

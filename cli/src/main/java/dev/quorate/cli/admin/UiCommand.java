@@ -9,6 +9,7 @@ import dev.quorate.app.access.Credentials.Credential;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -61,6 +62,7 @@ public final class UiCommand extends BaseCommand {
     private @Nullable String revoke;
 
     @Mixin private OutputOptions output;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -23,7 +23,7 @@ import java.util.List;
         },
         footer = {"  quorate backup choose-branch 5c1e0f3a9b7d2468-3fa41c07 -c prod"})
 public final class BackupChooseBranchCommand extends RepositoryCommand {
-    @Parameters(paramLabel = "BRANCH", description = "Branch ID, as backup window shows it.")
+    @Parameters(paramLabel = "BRANCH", description = "Branch ID, as backup status shows it.")
     private String branch = "";
 
     @Mixin private ConfirmOptions confirm;

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
         footer = {
             "  quorate backup now -c prod",
             "  quorate backup list -c prod",
-            "  quorate backup window -c prod"
+            "  quorate backup status -c prod"
         },
         mixinStandardHelpOptions = true)
 public final class BackupCommand extends CommandGroup {}

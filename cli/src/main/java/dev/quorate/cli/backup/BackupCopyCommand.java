@@ -3,12 +3,14 @@ package dev.quorate.cli.backup;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
@@ -59,6 +61,8 @@ public final class BackupCopyCommand extends RepositoryCommand {
             paramLabel = "CLASS",
             description = "Storage class for --to.")
     private @Nullable String storageClass;
+
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -40,6 +41,7 @@ public final class BackupExportCommand extends RepositoryCommand {
     private Path file;
 
     @Mixin private IdentityOption identity;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

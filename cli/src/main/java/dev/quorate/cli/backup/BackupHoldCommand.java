@@ -1,8 +1,10 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -25,6 +27,8 @@ public final class BackupHoldCommand extends RepositoryCommand {
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason to store with the hold.")
     private String reason = "";
+
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -3,6 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.Text;
 import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.cli.option.WaitOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -30,6 +31,7 @@ public final class BackupImportCommand extends RepositoryCommand {
     private Path file = Path.of("");
 
     @Mixin private WaitOptions waiting;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

@@ -2,7 +2,9 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.KeyHistoryService;
+import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.cli.command.AfterOutputException;
@@ -20,19 +22,24 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Shows the history of keys.
 @Command(
         name = "log",
         description = {
-            "Show the history of keys, including compacted revisions",
-            "Reads the archive, and snapshots where the archive has a gap. Missing revisions are"
-                + " marked MISSING and cause exit code 3. Non-printable bytes are shown as \\xNN."
+            "Show the history of keys, or find when keys were deleted",
+            "Includes compacted revisions. Reads the archive, and snapshots where the archive has a"
+                + " gap. Missing revisions are marked MISSING and cause exit code 3. Non-printable"
+                + " bytes are shown as \\xNN."
         },
         footer = {
             "  quorate backup log -c prod --prefix /registry/secrets/ --since now-2h",
-            "  quorate backup log -c prod --key /registry/pods/default/web --values -o json"
+            "  quorate backup log -c prod --key /registry/pods/default/web --values -o json",
+            "  quorate backup log -c prod --deleted /config/ --since now-2h",
+            "  quorate backup log -c prod --deleted / --at-least 100"
         })
 public final class BackupLogCommand extends RepositoryCommand {
     @ArgGroup(exclusive = true, multiplicity = "0..1")
@@ -44,17 +51,47 @@ public final class BackupLogCommand extends RepositoryCommand {
     @Option(names = "--lines", description = "Stream one JSON object per line.")
     private boolean lines;
 
+    @ArgGroup(exclusive = false)
+    private @Nullable DeletionSearch deletions;
+
     @Mixin private HistoryOptions history;
     @Mixin private HistoryRangeOptions range;
     @Mixin private IdentityOption identity;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        return deletions == null ? printChanges() : printDeletions(deletions);
+    }
+
+    private BackupScope openHistory() throws IOException {
+        return openForReading().choosing(history.choice()).withIdentities(identity.identities());
+    }
+
+    private int printDeletions(DeletionSearch search) throws IOException, InterruptedException {
+        if (keys != null || values || lines) {
+            throw usageError("--deleted cannot be used with --prefix, --key, --values or --lines");
+        }
+        KeyScope selected = search.keys(spec.commandLine());
+        HistoryQuery query =
+                range.query(selected, services().clock().instant(), spec.commandLine());
+        try (var scope = openHistory()) {
+            List<String> options =
+                    Stream.of(
+                                    store.arguments(),
+                                    trust.arguments(scope),
+                                    history.arguments(),
+                                    identity.arguments())
+                            .flatMap(List::stream)
+                            .toList();
+            return search.run(scope, query, options, terminal(), output.format);
+        }
+    }
+
+    private int printChanges() throws IOException, InterruptedException {
         var selected = keys == null ? KeyScope.all() : keys.scope();
         var query = range.query(selected, services().clock().instant(), spec.commandLine());
         var terminal = terminal();
-        try (var scope =
-                openForReading().choosing(history.choice()).withIdentities(identity.identities())) {
+        try (var scope = openHistory()) {
             var view = KeyEventView.of(terminal, output.format, lines, values);
             Optional<RevisionRange> newest;
             try {

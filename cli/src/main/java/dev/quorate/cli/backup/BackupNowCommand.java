@@ -5,6 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.cli.option.WaitOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -27,6 +28,7 @@ import java.io.IOException;
         })
 public final class BackupNowCommand extends RepositoryCommand {
     @Mixin private WaitOptions waiting;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

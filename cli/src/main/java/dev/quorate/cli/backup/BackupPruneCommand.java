@@ -47,7 +47,8 @@ public final class BackupPruneCommand extends RepositoryCommand {
             names = "--confirm",
             paramLabel = "NAME",
             description =
-                    "Cluster name, to confirm a prune that shortens the spec's recovery window.")
+                    "Cluster name, to confirm a prune that shortens the spec's recovery window or"
+                            + " removes more than half of the backups.")
     private @Nullable String confirm;
 
     @Mixin private ChangeOptions change;
@@ -93,7 +94,7 @@ public final class BackupPruneCommand extends RepositoryCommand {
         }
         var details = plan.details();
         var backups = details.backups();
-        if (backups.removesMoreThanHalf() && !change.yes) {
+        if (backups.removesMoreThanHalf()) {
             terminal()
                     .confirmByName(
                             change,

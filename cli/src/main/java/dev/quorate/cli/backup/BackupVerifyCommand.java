@@ -8,6 +8,7 @@ import dev.quorate.app.backup.VerifyService;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -91,6 +92,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
     private Level level = Level.STRUCTURE;
 
     @Mixin private IdentityOption identity;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -170,7 +172,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
             terminal.warning(
                     "%s cannot be restored until the base snapshot is uploaded"
                             .formatted(pending.text()));
-            suggest(Subcommand.BACKUP_ARCHIVE_STATUS.on(cluster));
+            suggest(Subcommand.BACKUP_STATUS.on(cluster));
         }
         if (report.ok()) {
             return;

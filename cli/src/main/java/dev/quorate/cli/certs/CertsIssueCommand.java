@@ -7,6 +7,7 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.WaitOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.Capability;
 
@@ -48,6 +49,7 @@ public final class CertsIssueCommand extends BaseCommand {
     @Mixin private ClusterOption option;
     @Mixin private WaitOptions waiting;
     @Mixin private OutputOptions output;
+    @Mixin YesOption yes;
 
     @Override
     protected boolean changesState() {

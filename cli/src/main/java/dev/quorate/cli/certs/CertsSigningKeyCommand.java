@@ -3,6 +3,7 @@ package dev.quorate.cli.certs;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -31,6 +32,7 @@ public final class CertsSigningKeyCommand extends BaseCommand {
     private Path out = Path.of("");
 
     @Mixin private OutputOptions output;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException {

@@ -22,7 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// The prompts and output of the commands that adopt an external cluster or change its spec.
+/// The prompts and output of the commands that adopt an adopted cluster or change its spec.
 record AdoptionFlow(
         AdoptionService service,
         Terminal terminal,

@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.StoreOptions;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.net.URI;
@@ -42,6 +42,7 @@ import java.util.stream.Stream;
                 + " verifies a first backup. The daemon then takes hourly snapshots and archives"
                 + " every change. Quorate writes nothing to the cluster and does not manage its"
                 + " members.",
+            "The name has up to 57 lowercase letters, digits and hyphens.",
             "If the store has backups from a manager that was lost, --trust with their fingerprint"
                     + " continues them under a new signing key.",
             "With -f and --signing-key, the command only registers the cluster, as `daemon run"
@@ -51,20 +52,16 @@ import java.util.stream.Stream;
                     + " and copies renewed certificates."
         },
         footer = {
-            "  quorate cluster adopt prod --discover --store s3://etcd-backups",
-            "  quorate cluster adopt prod --ssh ops@192.0.2.11,ops@192.0.2.12,ops@192.0.2.13",
-            "  quorate cluster adopt prod --endpoints https://192.0.2.11:2379 --cacert ca.crt"
+            "  quorate cluster adopt -c prod --discover --store s3://etcd-backups",
+            "  quorate cluster adopt -c prod --ssh ops@192.0.2.11,ops@192.0.2.12,ops@192.0.2.13",
+            "  quorate cluster adopt -c prod --endpoints https://192.0.2.11:2379 --cacert ca.crt"
                     + " --cert c.crt --key c.key",
-            "  quorate cluster adopt pg --endpoints 192.0.2.21:2379 --user root --password-file"
+            "  quorate cluster adopt -c pg --endpoints 192.0.2.21:2379 --user root --password-file"
                     + " password.txt",
             "  quorate cluster adopt -f prod.yaml --signing-key key.pem"
         })
 public final class ClusterAdoptCommand extends ChangeCommand {
-    @Parameters(
-            paramLabel = "NAME",
-            arity = "0..1",
-            description = "Name for the cluster: up to 57 lowercase letters, digits and hyphens.")
-    private @Nullable String name;
+    @Mixin private ClusterArgument option;
 
     @Option(
             names = {"-f", "--file"},
@@ -103,8 +100,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         if (file != null && signingKey != null) {
             return register(file, signingKey);
         }
+        String name = option.name();
         if (name == null || file != null || signingKey != null) {
-            throw usageError("pass either NAME, or -f and --signing-key");
+            throw usageError("pass either -c NAME, or -f and --signing-key");
         }
         return adopt(name);
     }
@@ -117,7 +115,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     private int register(Path specFile, Path key) throws IOException, InterruptedException {
         var allowed = "--(file|signing-key|dry-run|yes|no-input|output|verbose)";
-        if (name != null
+        if (option.name() != null
                 || !spec.commandLine().getParseResult().matchedOptions().stream()
                         .allMatch(option -> option.longestName().matches(allowed))) {
             throw usageError("with -f, the name and all settings come from the spec");

@@ -6,7 +6,7 @@ import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.apply.EndpointsHook;
@@ -32,7 +32,8 @@ import java.util.List;
                     + " spec's member count. Use it to bring a cluster up after a power failure.",
             "Changed etcd flags are applied by restarting one member at a time. A member that does"
                     + " not come back is rolled back.",
-            "For an adopted cluster, -f changes the backup and connection settings."
+            "--dry-run shows the changed fields and the steps. For an adopted cluster, -f changes"
+                    + " the backup and connection settings."
         },
         footer = {
             "  quorate cluster apply -c prod",
@@ -52,7 +53,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
             description = "Cluster name, to confirm a spec that weakens protection.")
     private @Nullable String confirm;
 
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
     @Mixin private EscrowOption escrow;
 
     @Override
@@ -121,7 +122,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
         return file;
     }
 
-    static void printDrift(
+    private static void printDrift(
             Terminal terminal, String cluster, List<ClusterService.FlagDrift> drift) {
         for (var each : drift) {
             var text =

@@ -10,9 +10,9 @@ import picocli.CommandLine.Command;
         description = "Adopt, create, inspect, change and destroy clusters",
         footerHeading = "%nExamples:%n",
         footer = {
-            "  quorate cluster adopt prod --discover",
-            "  quorate cluster create dev --local 3",
-            "  quorate cluster status prod"
+            "  quorate cluster adopt -c prod --discover",
+            "  quorate cluster create -c dev --local 3",
+            "  quorate cluster status -c prod"
         },
         mixinStandardHelpOptions = true)
 public final class ClusterCommand extends CommandGroup {}

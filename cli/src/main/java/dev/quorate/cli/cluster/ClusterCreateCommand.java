@@ -7,6 +7,7 @@ import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.PlanView;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.output.ExitCode;
@@ -20,7 +21,6 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,23 +36,18 @@ import java.util.Optional;
             "Downloads etcd if needed, issues TLS certificates, starts the members and waits until"
                     + " each one serves a linearizable read. Does not ask for confirmation. If the"
                     + " command is interrupted, run it again to resume.",
+            "The name has up to 57 lowercase letters, digits and hyphens. It is optional with -f.",
             "A spec with an `external` section adopts an existing cluster instead, like `cluster"
                     + " adopt`."
         },
         footer = {
-            "  quorate cluster create dev --local 3",
-            "  quorate cluster create prod -f prod.yaml --dry-run",
+            "  quorate cluster create -c dev --local 3",
+            "  quorate cluster create -c prod -f prod.yaml --dry-run",
             "  quorate cluster create -f prod.yaml"
         })
 public final class ClusterCreateCommand extends ChangeCommand {
 
-    @Parameters(
-            paramLabel = "NAME",
-            arity = "0..1",
-            description =
-                    "Cluster name: up to 57 lowercase letters, digits and hyphens. Optional with"
-                            + " -f.")
-    private @Nullable String name;
+    @Mixin private ClusterArgument option;
 
     @ArgGroup(exclusive = true, multiplicity = "1")
     private Source source = new Source();
@@ -136,6 +131,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
 
     private ClusterCreator.Request request(ClusterCreator creator)
             throws IOException, InterruptedException {
+        String name = option.name();
         if (name != null) {
             checkName(name);
         }
@@ -147,7 +143,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
                     read.name(), Optional.of(read), 0, Optional.empty(), escrowKeys);
         }
         if (name == null) {
-            throw usageError("--local requires NAME");
+            throw usageError("--local requires -c NAME");
         }
         return new ClusterCreator.Request(
                 name,

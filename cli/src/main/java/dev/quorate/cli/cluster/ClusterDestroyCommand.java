@@ -4,7 +4,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.Capability;
@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -29,11 +28,11 @@ import java.util.List;
             "Member data and backups are not deleted; see `quorate member quarantine list`. You"
                     + " must type the cluster's name or pass --confirm; --yes is not enough."
         },
-        footer = {"  quorate cluster destroy dev", "  quorate cluster destroy dev --confirm dev"})
+        footer = {
+            "  quorate cluster destroy -c dev",
+            "  quorate cluster destroy -c dev --confirm dev"
+        })
 public final class ClusterDestroyCommand extends ChangeCommand {
-
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
-    private @Nullable String name;
 
     @Option(
             names = "--confirm",
@@ -41,13 +40,13 @@ public final class ClusterDestroyCommand extends ChangeCommand {
             description = "Confirm by repeating the cluster's name.")
     private @Nullable String confirm;
 
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
     @Mixin private OverrideOptions override;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = clusters().openFor(option.or(name).required(), Capability.PROVISION)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.PROVISION)) {
             if (cluster.record().state() == State.DESTROYED) {
                 var result =
                         new ChangeResult(

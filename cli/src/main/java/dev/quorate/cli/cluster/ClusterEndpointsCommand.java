@@ -3,7 +3,7 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.EndpointService;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.apply.EndpointsHook;
@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.net.URI;
@@ -31,15 +30,12 @@ import java.util.function.Function;
             "Exits with 3 if the cluster has no quorum, because the list may then be outdated."
         },
         footer = {
-            "  quorate cluster endpoints prod",
-            "  quorate cluster endpoints prod --format haproxy --listen '*:2379'",
-            "  quorate cluster endpoints prod --format kube-apiserver --cert-dir"
+            "  quorate cluster endpoints -c prod",
+            "  quorate cluster endpoints -c prod --format haproxy --listen '*:2379'",
+            "  quorate cluster endpoints -c prod --format kube-apiserver --cert-dir"
                     + " /etc/kubernetes/pki/prod"
         })
 public final class ClusterEndpointsCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
-    private @Nullable String name;
-
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
@@ -61,7 +57,7 @@ public final class ClusterEndpointsCommand extends BaseCommand {
                         + " key.pem joined in client.pem.")
     private @Nullable String certDir;
 
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
     @Mixin private OutputOptions output;
 
     @Override
@@ -88,7 +84,7 @@ public final class ClusterEndpointsCommand extends BaseCommand {
         }
         var terminal = terminal();
         var variables = environment().variables();
-        var named = option.or(name).name;
+        var named = option.name();
         try (var cluster =
                 clusters().open(named != null ? named : variables.get(EndpointsHook.CLUSTER))) {
             var found = EndpointService.of(cluster, variables);

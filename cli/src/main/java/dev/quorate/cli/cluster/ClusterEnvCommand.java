@@ -1,14 +1,11 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.output.ExitCode;
-
-import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 
@@ -24,21 +21,18 @@ import java.io.IOException;
                     + " certs issue."
         },
         footer = {
-            "  quorate cluster env prod",
-            "  eval \"$(quorate cluster env prod)\"; etcdctl member list"
+            "  quorate cluster env -c prod",
+            "  eval \"$(quorate cluster env -c prod)\"; etcdctl member list"
         })
 public final class ClusterEnvCommand extends BaseCommand {
 
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
-    private @Nullable String name;
-
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         var service = services().clusterChanges();
-        try (var cluster = clusters().open(option.or(name).name)) {
+        try (var cluster = clusters().open(option.name())) {
             var directory = service.etcdctlDirectory(cluster, terminal);
             service.etcdctlVariables(cluster)
                     .forEach((key, value) ->

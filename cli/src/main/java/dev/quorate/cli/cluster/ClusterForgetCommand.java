@@ -3,14 +3,11 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Subcommand;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
 import dev.quorate.cli.command.ChangeCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.output.ExitCode;
-
-import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 
@@ -23,18 +20,15 @@ import java.io.IOException;
                 + " Retention no longer deletes any. Adopting the cluster again under the same name"
                 + " continues them."
         },
-        footer = {"  quorate cluster forget prod", "  quorate cluster forget prod --yes"})
+        footer = {"  quorate cluster forget -c prod", "  quorate cluster forget -c prod --yes"})
 public final class ClusterForgetCommand extends ChangeCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
-    private @Nullable String name;
-
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         var service = services().adoption();
-        try (var cluster = clusters().open(option.or(name).required())) {
+        try (var cluster = clusters().open(option.required())) {
             var active = service.isProtected(cluster);
             if (change.dryRun) {
                 terminal.print(

@@ -5,17 +5,14 @@ import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
-import org.jspecify.annotations.Nullable;
-
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.util.List;
@@ -28,21 +25,18 @@ import java.util.List;
             "Lists, oldest first, each operation with its user and result, pauses and maintenance,"
                     + " and the periods in which the daemon waited or refused to act."
         },
-        footer = {"  quorate cluster history prod", "  quorate cluster history prod --steps"})
+        footer = {"  quorate cluster history -c prod", "  quorate cluster history -c prod --steps"})
 public final class ClusterHistoryCommand extends BaseCommand {
-
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
-    private @Nullable String name;
 
     @Option(names = "--steps", description = "Show each step of each operation, with its reason.")
     private boolean steps;
 
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
     @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = clusters().open(option.or(name).name)) {
+        try (var cluster = clusters().open(option.name())) {
             terminal()
                     .print(
                             new Items<>(services().operations().history(cluster)),

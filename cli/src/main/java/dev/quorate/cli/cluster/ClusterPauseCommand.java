@@ -1,15 +1,12 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.cli.command.ChangeCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.manager.spec.Capability;
-
-import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 
@@ -22,13 +19,10 @@ import java.io.IOException;
                     + " renew certificates. Backups and commands are not affected."
         },
         footer = {
-            "  quorate cluster pause prod --reason 'network maintenance'",
-            "  quorate cluster pause prod --reason 'investigating INC-4711' --yes"
+            "  quorate cluster pause -c prod --reason 'network maintenance'",
+            "  quorate cluster pause -c prod --reason 'investigating INC-4711' --yes"
         })
 public final class ClusterPauseCommand extends ChangeCommand {
-
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c).")
-    private @Nullable String name;
 
     @Option(
             names = "--reason",
@@ -37,12 +31,11 @@ public final class ClusterPauseCommand extends ChangeCommand {
             description = "Reason, shown in the status and recorded in the history.")
     private String reason = "";
 
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster =
-                clusters().openFor(option.or(name).required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             return execute(services().pauses().planPause(cluster, reason, caller()));
         }
     }

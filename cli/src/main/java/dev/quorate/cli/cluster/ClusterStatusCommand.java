@@ -6,18 +6,15 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.MemberTable;
 import dev.quorate.cli.command.Terminal;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 
-import org.jspecify.annotations.Nullable;
-
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -34,11 +31,8 @@ import java.time.Duration;
                 + " objective is missed), 10 UNKNOWN (no member responds or all refuse access)."
                 + " Warnings do not change it. Set NO_COLOR to disable color."
         },
-        footer = {"  quorate cluster status prod", "  quorate cluster status prod -o json"})
+        footer = {"  quorate cluster status -c prod", "  quorate cluster status -c prod -o json"})
 public final class ClusterStatusCommand extends BaseCommand {
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Cluster name (same as -c)")
-    private @Nullable String name;
-
     @Option(
             names = "--deadline",
             paramLabel = "DURATION",
@@ -48,12 +42,12 @@ public final class ClusterStatusCommand extends BaseCommand {
                             + " (default: 1s)")
     private Duration deadline = StatusService.PROBE_TIMEOUT;
 
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
     @Mixin private OutputOptions output;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var status = services().status().status(option.or(name).name, deadline);
+        var status = services().status().status(option.name(), deadline);
         terminal().print(status, output.format, this::printText);
         return ExitCode.of(status.health());
     }

@@ -272,7 +272,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 .flatMap(DaemonDecision::all)
                 .filter(decision -> !decision.healthy())
                 .filter(decision -> !status.explains(decision))
-                .map(decision -> "; %s: %s".formatted(decision.label(), decision.reason()))
+                .map(decision -> "; %s: %s".formatted(decision.label(), decision.message()))
                 .collect(Collectors.joining());
     }
 }

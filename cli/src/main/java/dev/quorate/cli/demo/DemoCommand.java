@@ -9,6 +9,7 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.ListenAddress;
 import dev.quorate.manager.control.Cluster;
@@ -84,6 +85,7 @@ public final class DemoCommand extends BaseCommand {
     private @Nullable String version;
 
     @Mixin private StoreOptions store;
+    @Mixin YesOption yes;
 
     private final BiFunction<Environment, String[], CommandLine> commandLines;
 
@@ -253,7 +255,7 @@ public final class DemoCommand extends BaseCommand {
                 client.delete(key);
             }
             awaitArchived(cluster, client.put("demo/marker", new byte[0]));
-            var deletion = shell.json("backup find -c demo --deleted config/").get("items").get(0);
+            var deletion = shell.json("backup log -c demo --deleted config/").get("items").get(0);
             shell.result(
                     "The archive shows that the deletion began at revision %d"
                             .formatted(deletion.get("firstRevision").asLong()));

@@ -7,8 +7,8 @@ import picocli.CommandLine.Command;
 /// Groups the commands that prepare servers.
 @Command(
         name = "host",
-        description = "Trust and check servers",
+        description = "Trust the SSH keys of servers",
         footerHeading = "%nExamples:%n",
-        footer = {"  quorate host trust -f prod.yaml", "  quorate host check -f prod.yaml"},
+        footer = "  quorate host trust -f prod.yaml",
         mixinStandardHelpOptions = true)
 public final class HostCommand extends CommandGroup {}

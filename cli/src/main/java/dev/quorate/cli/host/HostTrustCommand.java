@@ -58,7 +58,7 @@ public final class HostTrustCommand extends ChangeCommand {
             var servers = Servers.read(clusters(), source.file, source.cluster);
             return new HostTrust(clusters(), servers.hosts(), servers.trustCommand());
         }
-        if (source.file != null || source.cluster != null) {
+        if (source.given()) {
             throw usageError("--ssh cannot be used with -c or -f");
         }
         var targets = ConnectionOptions.sshTargets(ssh, Optional.empty(), spec.commandLine());

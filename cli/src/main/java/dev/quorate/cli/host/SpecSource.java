@@ -7,16 +7,20 @@ import picocli.CommandLine.Option;
 import java.nio.file.Path;
 
 /// The options that select a spec file or a cluster.
-final class SpecSource {
+public final class SpecSource {
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
             description = "Cluster spec in YAML.")
-    @Nullable Path file;
+    public @Nullable Path file;
 
     @Option(
             names = {"-c", "--cluster"},
             paramLabel = "NAME",
-            description = "Cluster name. Optional if there is only one cluster.")
-    @Nullable String cluster;
+            description = "Cluster name, to use its stored spec.")
+    public @Nullable String cluster;
+
+    public boolean given() {
+        return file != null || cluster != null;
+    }
 }

@@ -1,7 +1,7 @@
 package dev.quorate.cli.maintenance;
 
 import dev.quorate.cli.command.ChangeCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ import java.util.Optional;
             "  quorate cluster defrag -c prod --compact"
         })
 public final class ClusterDefragCommand extends ChangeCommand {
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
 
     @Option(
             names = "--threshold",

@@ -5,7 +5,7 @@ import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.maintenance.LoadTestResult;
 import dev.quorate.cli.command.ChangeCommand;
-import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
@@ -37,7 +37,7 @@ import java.util.Locale;
             "  quorate cluster loadtest -c staging --failover"
         })
 public final class ClusterLoadTestCommand extends ChangeCommand {
-    @Mixin private ClusterOption option;
+    @Mixin private ClusterArgument option;
 
     @Option(
             names = "--duration",
@@ -55,20 +55,20 @@ public final class ClusterLoadTestCommand extends ChangeCommand {
     @Option(
             names = "--failover",
             description =
-                    "Restart the leader during the test. Not available for an external cluster.")
+                    "Restart the leader during the test. Not available for an adopted cluster.")
     private boolean failover;
 
     @Option(
             names = "--quota",
             paramLabel = "SIZE",
-            description = "The database quota of an external cluster (default: 2GiB, as in etcd).")
+            description = "The database quota of an adopted cluster (default: 2GiB, as in etcd).")
     private String quota = "2GiB";
 
     @Option(
             names = "--confirm",
             paramLabel = "NAME",
             description =
-                    "Confirm by repeating the cluster's name. Required for an external cluster.")
+                    "Confirm by repeating the cluster's name. Required for an adopted cluster.")
     private @Nullable String confirm;
 
     @Override

@@ -26,12 +26,4 @@ public final class ClusterOption {
         }
         return name;
     }
-
-    /// Accepts the cluster's name as a positional argument too.
-    public ClusterOption or(@Nullable String positional) {
-        if (positional != null) {
-            name = positional;
-        }
-        return this;
-    }
 }

@@ -9,7 +9,7 @@ public class ConfirmOptions {
 
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask for confirmation.")
+            description = "Answer yes to a yes-or-no prompt. Never replaces --confirm NAME.")
     public boolean yes;
 
     @Option(

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The options that say how to connect to an external cluster. They are named as in etcdctl.
+/// The options that say how to connect to an adopted cluster. They are named as in etcdctl.
 public final class ConnectionOptions {
     @Option(
             names = "--discover",

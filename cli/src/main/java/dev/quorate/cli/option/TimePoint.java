@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /// Parses a time with an offset or a time zone, or a relative time such as `now-15m`. A time
 /// without a zone is ambiguous and is rejected.
-final class TimePoint {
+public final class TimePoint {
     private static final Pattern AGO = Pattern.compile("now-(.+)");
     private static final Pattern WITH_ZONE =
             Pattern.compile("([0-9T:. -]+?)(?: ([A-Za-z].*)|\\[(.+)])");
@@ -26,7 +26,7 @@ final class TimePoint {
     /// @param now the reference for relative times
     /// @param localZone the local time zone, used only in error messages
     /// @throws IllegalArgumentException with a message that suggests a valid form
-    static Instant parse(String text, Instant now, ZoneId localZone) {
+    public static Instant parse(String text, Instant now, ZoneId localZone) {
         var ago = AGO.matcher(text);
         if (ago.matches()) {
             return now.minus(DurationText.parse(ago.group(1)).duration());

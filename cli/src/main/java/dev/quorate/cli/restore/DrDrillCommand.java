@@ -18,6 +18,7 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.restore.plan.RestoreTarget;
 
@@ -79,6 +80,7 @@ public final class DrDrillCommand extends BaseCommand {
     @Mixin private HistoryOptions history;
     @Mixin private IdentityOption identity;
     @Mixin private OutputOptions output;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

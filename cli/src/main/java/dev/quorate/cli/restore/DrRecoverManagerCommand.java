@@ -8,6 +8,7 @@ import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
@@ -51,6 +52,7 @@ public final class DrRecoverManagerCommand extends BaseCommand {
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
     @Mixin private OutputOptions output;
+    @Mixin YesOption yes;
 
     private record Result(
             boolean dryRun,

@@ -6,6 +6,7 @@ import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.restore.rescue.RescueResult.Names;
 import dev.quorate.restore.rescue.Verdict;
@@ -73,6 +74,7 @@ public final class DrRescueCommand extends BaseCommand {
 
     @Mixin private OutputOptions output;
     @Mixin DiskReserveOption reserve;
+    @Mixin YesOption yes;
 
     @Override
     protected boolean changesState() {

@@ -3,6 +3,7 @@ package dev.quorate.cli.restore;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ public final class DrRunbookCommand extends BaseCommand {
 
     @Mixin private ClusterOption option;
     @Mixin private StoreOptions store;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException, InterruptedException {

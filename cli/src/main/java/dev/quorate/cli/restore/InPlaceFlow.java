@@ -5,42 +5,31 @@ import static dev.quorate.cli.restore.RestoreView.field;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
-import dev.quorate.app.Caller;
-import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.recovery.InPlacePlan;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceResult;
-import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.HistoryOptions;
-import dev.quorate.cli.option.IdentityOption;
-import dev.quorate.cli.option.NodeFileOptions;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.OverrideOptions;
-import dev.quorate.cli.option.StoreOptions;
-import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.restore.rescue.Verdict;
 
 import org.jspecify.annotations.Nullable;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// The options, plan, confirmation and result of the commands that restore a cluster in place.
-final class InPlaceFlow {
+final class InPlaceFlow extends InPlaceOptions {
     @Option(
             names = "--confirm",
             paramLabel = "NAME",
@@ -49,40 +38,11 @@ final class InPlaceFlow {
                             + " enough.")
     private @Nullable String confirm;
 
-    @Mixin ClusterOption option;
-    @Mixin StoreOptions store;
-    @Mixin IdentityOption identity;
-    @Mixin TrustOption trust;
-    @Mixin HistoryOptions history;
-    @Mixin private NodeFileOptions files;
-    @Mixin private OverrideOptions override;
     @Mixin ChangeOptions change;
-    @Mixin OutputOptions output;
 
-    InPlacePlanner planner(
-            Services services,
-            Cluster cluster,
-            @Nullable Path specFile,
-            Caller caller,
-            Terminal terminal,
-            CommandLine commandLine)
-            throws IOException, InterruptedException {
-        var skip = override.reasonFor(ClusterService.UNREACHABLE_HOSTS, commandLine).isPresent();
-        return services.inPlace()
-                .open(
-                        cluster,
-                        new InPlacePlanner.Options(
-                                store.address(commandLine),
-                                identity.identities(),
-                                trust.fingerprints(),
-                                history.choice(),
-                                files.choice(services.clock().instant(), commandLine),
-                                skip,
-                                Optional.ofNullable(specFile),
-                                terminal.arguments(),
-                                caller,
-                                change.timeouts()),
-                        terminal);
+    @Override
+    Timeouts timeouts() {
+        return change.timeouts();
     }
 
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
@@ -90,23 +50,11 @@ final class InPlaceFlow {
     /// @param recovery whether the cluster had lost quorum, so that an undo is no way back
     int execute(InPlacePlanner planner, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
-        if (!change.dryRun || !output.format.document()) {
-            lines(plan).forEach(terminal::note);
-        }
         if (change.dryRun) {
-            terminal.print(
-                    plan,
-                    output.format,
-                    _ -> {
-                        for (int i = 0; i < plan.steps().size(); i++) {
-                            terminal.note("%4d. %s".formatted(i + 1, plan.steps().get(i)));
-                        }
-                        terminal.data(
-                                "Would take %s. Nothing was changed."
-                                        .formatted(Text.count(plan.steps().size(), "step")));
-                    });
+            printDryRun(plan, output.format, terminal, terminal::note);
             return ExitCode.DONE;
         }
+        lines(plan).forEach(terminal::note);
         planner.requireConsent();
         terminal.confirmByName(
                 change,
@@ -122,7 +70,23 @@ final class InPlaceFlow {
         return ExitCode.DONE;
     }
 
-    private List<String> lines(InPlacePlan plan) {
+    /// @param details receives the lines before the summary
+    static void printDryRun(
+            InPlacePlan plan, Format format, Terminal terminal, Consumer<String> details) {
+        if (format.document()) {
+            terminal.data(plan, format);
+            return;
+        }
+        lines(plan).forEach(details);
+        for (int i = 0; i < plan.steps().size(); i++) {
+            details.accept("%4d. %s".formatted(i + 1, plan.steps().get(i)));
+        }
+        terminal.data(
+                "Would take %s. Nothing was changed."
+                        .formatted(Text.count(plan.steps().size(), "step")));
+    }
+
+    private static List<String> lines(InPlacePlan plan) {
         var lines = new ArrayList<String>();
         if (!plan.sources().isEmpty()) {
             var table = new Table("SOURCE", "LOCATION", "REVISION", "VERDICT", "NOTE");

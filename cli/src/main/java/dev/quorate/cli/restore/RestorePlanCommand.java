@@ -1,18 +1,11 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Remedy;
+import dev.quorate.app.recovery.InPlacePlan;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.cli.command.AfterOutputException;
-import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.cli.option.DiskReserveOption;
-import dev.quorate.cli.option.HistoryOptions;
-import dev.quorate.cli.option.IdentityOption;
-import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.StoreOptions;
-import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -21,8 +14,10 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -31,16 +26,18 @@ import java.util.Optional;
         name = "plan",
         description = {
             "Preview a restore: backup, duration, data loss and warnings",
-            "Changes nothing, and needs no destination. With one, it also shows how the new cluster"
-                + " differs from the source. If the target cannot be restored, exits with code 8"
-                + " and shows the nearest points that can."
+            "Changes nothing, and needs no destination. With --as, it also shows how the new"
+                + " cluster differs from the source. With --in-place, it shows the steps and the"
+                + " changes that would be discarded. If the target cannot be restored, exits with"
+                + " code 8 and shows the nearest points that can."
         },
         footer = {
             "  quorate restore plan -c prod --to-time now-15m",
+            "  quorate restore plan -c prod --latest --in-place",
             "  quorate restore plan -c prod --latest --as prod-new -f prod-new.yaml",
             "  quorate restore plan -c prod --before-delete /config/users --to-file prod.db"
         })
-public final class RestorePlanCommand extends BaseCommand {
+public final class RestorePlanCommand extends TargetCommand {
     @Option(
             names = "--inspect",
             description =
@@ -48,41 +45,68 @@ public final class RestorePlanCommand extends BaseCommand {
                             + " Kubernetes encryption keys. This is automatic up to 64 MiB.")
     private boolean inspect;
 
-    @Mixin private RestoreOptions restore;
-    @Mixin private ClusterOption option;
-    @Mixin private StoreOptions store;
-    @Mixin private IdentityOption identity;
-    @Mixin private TrustOption trust;
-    @Mixin private HistoryOptions history;
-    @Mixin private OutputOptions output;
-    @Mixin DiskReserveOption reserve;
+    @Mixin private InPlaceOptions given;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        rejectOptionsOfOtherDestinations();
+        if (inPlace) {
+            return planInPlace(given, (_, plan, run) -> printInPlace(plan, run));
+        }
+        return planElsewhere();
+    }
+
+    private int printInPlace(InPlacePlan plan, Remedy run) {
+        var terminal = terminal();
+        InPlaceFlow.printDryRun(plan, given.output.format, terminal, terminal::data);
+        if (!given.output.format.document()) {
+            terminal.next(run.withAll(inPlaceArguments(plan.cluster())));
+        }
+        return ExitCode.DONE;
+    }
+
+    private List<String> inPlaceArguments(String cluster) {
+        ParseResult parsed = spec.commandLine().getParseResult();
+        var arguments = new ArrayList<>(List.of("--in-place"));
+        // Other restores of a file name no cluster.
+        if (parsed.hasMatchedOption("--from-file")) {
+            arguments.addAll(List.of("-c", cluster));
+        }
+        for (String name : ONLY_IN_PLACE) {
+            if (parsed.hasMatchedOption(name)) {
+                for (String value : parsed.matchedOption(name).originalStringValues()) {
+                    arguments.addAll(List.of(name, value));
+                }
+            }
+        }
+        return arguments;
+    }
+
+    private int planElsewhere() throws IOException, InterruptedException {
         var request = restore.request(services().clock().instant(), false, spec.commandLine());
         var terminal = terminal();
         try (var source =
                 restore.open(
                         services(),
-                        option,
-                        store.address(spec.commandLine()),
-                        identity,
-                        trust,
-                        history,
+                        given.option,
+                        given.store.address(spec.commandLine()),
+                        given.identity,
+                        given.trust,
+                        given.history,
                         terminal)) {
             switch (source.service().preview(request, inspect, terminal)) {
                 case RestorePreview.Reachable preview -> {
                     var next = runCommand(source.service(), preview);
                     terminal.print(
                             preview,
-                            output.format,
+                            given.output.format,
                             _ -> {
                                 RestoreView.plan(preview).forEach(terminal::data);
                                 terminal.next(next);
                             });
                 }
                 case RestorePreview.Unreachable unreachable -> {
-                    terminal.print(unreachable, output.format, _ -> {});
+                    terminal.print(unreachable, given.output.format, _ -> {});
                     throw new AfterOutputException(unreachable.error());
                 }
             }

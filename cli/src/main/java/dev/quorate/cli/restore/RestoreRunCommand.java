@@ -1,18 +1,14 @@
 package dev.quorate.cli.restore;
 
-import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
-import dev.quorate.app.restore.ManualRestore;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
-import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
-import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -20,12 +16,10 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /// Implements `quorate restore run`.
 @Command(
@@ -41,85 +35,18 @@ import java.util.stream.Stream;
             "  quorate restore run -c prod --to-time now-15m --in-place --confirm prod",
             "  quorate restore run --from-file snapshot.db --to-file restored.db"
         })
-public final class RestoreRunCommand extends BaseCommand {
-    @Mixin private RestoreOptions restore;
-
-    @Option(
-            names = "--in-place",
-            description =
-                    "Replace the data of the cluster itself. It keeps its name, endpoints, CAs and"
-                            + " backup repository.")
-    private boolean inPlace;
+public final class RestoreRunCommand extends TargetCommand {
 
     @Mixin private InPlaceFlow flow;
-    @Mixin DiskReserveOption reserve;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var commandLine = spec.commandLine();
-        var others =
-                inPlace
-                        ? Stream.of(
-                                "--as",
-                                "--local",
-                                "--to-file",
-                                "--etcd-version",
-                                "--no-bump",
-                                "--keep-history",
-                                "--ca")
-                        : Stream.of(
-                                "--files-at",
-                                "--accept-file",
-                                "--confirm",
-                                "--override",
-                                "--reason");
-        others.filter(commandLine.getParseResult()::hasMatchedOption)
-                .findFirst()
-                .ifPresent(name -> {
-                    throw usageError(
-                            name
-                                    + (inPlace
-                                            ? " cannot be used with --in-place"
-                                            : " requires --in-place"));
-                });
-        return inPlace ? restoreInPlace() : restoreElsewhere(flow.store, flow.change, flow.output);
-    }
-
-    private int restoreInPlace() throws IOException, InterruptedException {
-        var target = restore.target(services().clock().instant(), spec.commandLine());
-        var terminal = terminal();
-        try (var cluster = clusters().open(flow.option.required())) {
-            var options = RestoreOptions.repeated(spec.commandLine(), cluster.name(), target);
-            var command = RestoreOptions.runCommand(options);
-            var manual = ManualRestore.of(cluster, command, services().clock().instant());
-            if (manual.isPresent()) {
-                throw printed(manual.get());
-            }
-            try (var service =
-                    flow.planner(
-                            services(),
-                            cluster,
-                            restore.specFile(),
-                            caller(),
-                            terminal,
-                            spec.commandLine())) {
-                return flow.execute(service, service.planRestore(target), false, terminal);
-            } catch (OperatorException refused) {
-                throw refused.code() == ErrorCode.UNIT_UNSUPPORTED && refused.changedNothing()
-                        ? printed(
-                                ManualRestore.after(
-                                        refused, cluster, command, services().clock().instant()))
-                        : refused;
-            }
+        rejectOptionsOfOtherDestinations();
+        if (inPlace) {
+            return planInPlace(
+                    flow, (planner, plan, _) -> flow.execute(planner, plan, false, terminal()));
         }
-    }
-
-    /// Prints the owner's procedure for an external cluster that Quorate cannot restore in place.
-    private OperatorException printed(ManualRestore manual) {
-        if (!flow.output.format.document()) {
-            manual.procedure().forEach(terminal()::data);
-        }
-        return manual.refusal();
+        return restoreElsewhere(flow.store, flow.change, flow.output);
     }
 
     private int restoreElsewhere(StoreOptions store, ChangeOptions change, OutputOptions output)

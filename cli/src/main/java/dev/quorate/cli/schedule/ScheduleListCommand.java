@@ -28,9 +28,10 @@ import java.util.List;
         },
         footer = {
             "  quorate backup schedule list -c prod",
-            "  quorate backup schedule list -c prod --runs 5"
+            "  quorate backup schedule list -c prod --runs 5 --next 3"
         })
 public final class ScheduleListCommand extends BaseCommand {
+    private static final int NEXT_MAX = 1_000;
 
     @Option(
             names = "--runs",
@@ -38,13 +39,25 @@ public final class ScheduleListCommand extends BaseCommand {
             description = "Also show the last N runs of each schedule (default: none; 10 in JSON).")
     private int runs;
 
+    @Option(
+            names = "--next",
+            paramLabel = "N",
+            description = "Also show the next N runs of each schedule, in its time zone.")
+    private int upcomingRuns;
+
     @Mixin private ClusterOption option;
     @Mixin private OutputOptions output;
+
+    private record WithUpcoming(
+            List<ScheduleInfo> items, List<ScheduleService.Upcoming> upcoming) {}
 
     @Override
     public Integer call() throws IOException {
         if (runs < 0) {
             throw usageError("--runs must not be negative");
+        }
+        if (upcomingRuns < 0 || upcomingRuns > NEXT_MAX) {
+            throw usageError("--next must be between 0 and " + NEXT_MAX);
         }
         var listing =
                 services()
@@ -55,7 +68,14 @@ public final class ScheduleListCommand extends BaseCommand {
                                         ? ScheduleService.DOCUMENT_RUNS
                                         : runs);
         var schedules = listing.items();
-        terminal().print(listing, output.format, _ -> print(schedules));
+        if (upcomingRuns == 0) {
+            terminal().print(listing, output.format, _ -> print(schedules));
+        } else {
+            var result =
+                    new WithUpcoming(
+                            schedules, services().schedules().next(option.name, upcomingRuns));
+            terminal().print(result, output.format, this::printWithUpcoming);
+        }
         if (!listing.daemonRunning() && !schedules.isEmpty()) {
             terminal().warning("scheduled jobs do not run because the daemon is not running");
             terminal().next(ServiceStatus.START_DAEMON);
@@ -105,6 +125,14 @@ public final class ScheduleListCommand extends BaseCommand {
             terminal().data(history);
         }
         schedules.forEach(this::printNotes);
+    }
+
+    private void printWithUpcoming(WithUpcoming result) {
+        print(result.items());
+        var table = new Table("TIME", "LOCAL TIME", "SCHEDULE");
+        result.upcoming().forEach(run -> table.row(Text.time(run.at()), run.local(), run.name()));
+        terminal().data("");
+        terminal().data(table, "No runs are scheduled.");
     }
 
     private void printNotes(ScheduleInfo schedule) {

@@ -5,6 +5,7 @@ import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;
@@ -27,6 +28,7 @@ public final class ScheduleResumeCommand extends BaseCommand {
 
     @Mixin private ClusterOption option;
     @Mixin private OutputOptions output;
+    @Mixin YesOption yes;
 
     @Override
     public Integer call() throws IOException {

@@ -30,7 +30,7 @@ final class StartupTraining {
         {"cluster", "status", "-c", CLUSTER},
         {"cluster", "status", "-c", CLUSTER, "-o", "json"},
         {"member", "list", "-c", CLUSTER},
-        {"cluster", "plan", "-c", CLUSTER},
+        {"cluster", "apply", "--dry-run", "-c", CLUSTER},
         {"cluster", "history", "-c", CLUSTER},
         {"certs", "issue", "trainee", "-c", CLUSTER},
         {"certs", "status", "-c", CLUSTER}

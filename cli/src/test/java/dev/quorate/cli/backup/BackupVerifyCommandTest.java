@@ -96,6 +96,6 @@ class BackupVerifyCommandTest {
         assertThat(verify())
                 .contains(
                         "revision 2 of lineage 00000000000000c1-aa cannot be restored until",
-                        "quorate backup archive status -c dev");
+                        "quorate backup status -c dev");
     }
 }

@@ -113,7 +113,7 @@ class SpecFileTest {
 
             assertThat(services.specs().readChange(file, cluster, ProgressListener.NONE))
                     .isEqualTo(cluster.spec());
-            assertThat(shell.run("host", "check", "-f", file.toString()).err())
+            assertThat(shell.run("doctor", "-f", file.toString()).err())
                     .contains("has no hosts that are reached over SSH");
         }
     }

@@ -197,7 +197,7 @@ class RemedyTest {
     @ValueSource(
             strings = {
                 "cluster status dev",
-                "cluster plan dev",
+                "cluster apply -c dev --dry-run",
                 "cluster apply -c dev --yes",
                 "cluster scale 3 -c dev --dry-run",
                 "member list -c dev",
@@ -242,7 +242,7 @@ class RemedyTest {
     @ValueSource(
             strings = {
                 "cluster status dev",
-                "cluster plan dev",
+                "cluster apply -c dev --dry-run",
                 "cluster apply -c dev --yes",
                 "member start -c dev"
             })
@@ -336,7 +336,12 @@ class RemedyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"cluster status dev", "cluster plan dev", "cluster apply -c dev --yes"})
+    @ValueSource(
+            strings = {
+                "cluster status dev",
+                "cluster apply -c dev --dry-run",
+                "cluster apply -c dev --yes"
+            })
     void incompleteDestroySuggestsFinishingOrCanceling(String line) throws IOException {
         become(State.DESTROYING);
 
@@ -455,7 +460,7 @@ class RemedyTest {
             Files.writeString(file, SpecWriter.yaml(spec.withHosts(List.of(moved))));
         }
 
-        var plan = shell.run("cluster", "plan", "dev", "-f", file.toString());
+        var plan = shell.run("cluster", "apply", "--dry-run", "dev", "-f", file.toString());
 
         assertThat(plan.exit()).as(plan.err()).isEqualTo(6);
         assertThat(plan.err())
@@ -499,20 +504,18 @@ class RemedyTest {
         assertThat(applied.exit()).as(applied.err()).isEqualTo(Failure.REFUSED.exitCode());
         assertThat(applied.err())
                 .contains("next:  quorate cluster upgrade 3.5.35 -c dev", putRight);
-        assertThat(shell.run("cluster", "plan", "dev").err()).contains(putRight);
+        assertThat(shell.run("cluster", "apply", "--dry-run", "dev").err()).contains(putRight);
 
-        var again = shell.run("cluster", "plan", "dev", "-f", fixed.toString());
+        var again = shell.run("cluster", "apply", "--dry-run", "dev", "-f", fixed.toString());
         assertThat(again.exit()).as(again.err()).isZero();
         assertThat(again.err()).doesNotContain(putRight);
     }
 
     @Test
     void refusedPlanPrintsReasonAndRemedy() {
-        var plan = shell.run("cluster", "plan", "dev");
+        var plan = shell.run("cluster", "apply", "--dry-run", "dev");
 
-        assertThat(plan.exit()).isZero();
-        assertThat(plan.out()).contains("Refused: ");
-        assertThat(plan.err()).contains("next:  ");
+        plan.expectRefusal(6, "quorum lost");
     }
 
     @ParameterizedTest
@@ -534,7 +537,7 @@ class RemedyTest {
 
     @Test
     void lostQuorumReportsRestorableRevision() throws IOException {
-        var unknown = shell.run("cluster", "plan", "dev");
+        var unknown = shell.run("cluster", "apply", "--dry-run", "dev");
         var records =
                 shell.environment()
                         .services()
@@ -552,13 +555,13 @@ class RemedyTest {
                  "level": "structure", "elsewhere": []}
                 """);
 
-        var plan = shell.run("cluster", "plan", "dev");
+        var plan = shell.run("cluster", "apply", "--dry-run", "dev");
         var applied = shell.run("cluster", "apply", "-c", "dev", "--yes");
 
         var newest = "the latest restorable point is revision 41 (2026-03-01T11:00:00Z)";
-        assertThat(unknown.out())
+        assertThat(unknown.err())
                 .contains("quorum lost", "no backup is recorded in the state directory");
-        assertThat(plan.out()).contains("quorum lost", newest);
+        assertThat(plan.err()).contains("quorum lost", newest);
         assertThat(applied.exit()).isEqualTo(6);
         assertThat(applied.err()).contains("quorum lost", newest, "quorate restore plan -c dev");
     }

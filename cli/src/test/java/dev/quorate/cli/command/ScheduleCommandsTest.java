@@ -64,7 +64,7 @@ class ScheduleCommandsTest {
 
     @Test
     void nextShowsTimesInTheSchedulesTimeZone() {
-        assertThat(run("backup", "schedule", "next", "snapshot", "--count", "3", "-c", NAME))
+        assertThat(run("backup", "schedule", "list", "--next", "3", "-c", NAME))
                 .contains(
                         "2026-03-28T01:30:00Z  2026-03-28T02:30:00+01:00  snapshot",
                         "2026-03-29T01:00:00Z  2026-03-29T03:00:00+02:00  snapshot",

@@ -324,7 +324,7 @@ class MemberCommandsTest {
     @Test
     void planWarnsAboutMembersWhoseFlagsDifferFromTheSpec() throws IOException {
         try (var _ = serve(1)) {
-            var plan = shell.run("cluster", "plan", "-c", NAME);
+            var plan = shell.run("cluster", "apply", "--dry-run", "-c", NAME);
 
             assertThat(plan.exit()).as(plan.err()).isZero();
             assertThat(plan.out()).contains("Nothing to do: 1/1 members healthy");

@@ -51,7 +51,7 @@ class RunbookTest {
                 .endsWith(
                         "quorate cluster endpoints -c dev-new",
                         "quorate certs issue app --out app-certs -c dev-new",
-                        "quorate cluster destroy dev");
+                        "quorate cluster destroy -c dev");
     }
 
     /// A cluster has an even number of voters between two single-member changes.

@@ -153,7 +153,7 @@ public final class Cluster implements AutoCloseable {
                     "cluster \"%s\" is %s, but %s says otherwise"
                             .formatted(
                                     state.name(),
-                                    external ? "external" : "managed",
+                                    external ? "adopted" : "managed",
                                     state.specFile()),
                     Remedy.check("undo the changes to " + state.specFile()));
         }
@@ -254,7 +254,7 @@ public final class Cluster implements AutoCloseable {
         return context.spec();
     }
 
-    /// @throws OperatorException if the cluster is external
+    /// @throws OperatorException if the cluster is adopted
     public ManagedSpec managedSpec() throws IOException {
         return context.managedSpec();
     }

@@ -221,7 +221,7 @@ final class EventRecorder {
                         .addKeyValue("cluster", state.name())
                         .addKeyValue("decision", status.kind());
         if (!status.code().isEmpty()) {
-            event = event.addKeyValue("code", status.code());
+            event = event.addKeyValue("reason", status.code());
         }
         if (!status.remedy().isEmpty() && prefix.isEmpty()) {
             event = event.addKeyValue("next", status.remedy());

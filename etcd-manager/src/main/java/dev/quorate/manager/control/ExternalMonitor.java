@@ -50,7 +50,7 @@ public final class ExternalMonitor implements ClusterMonitor {
         } else {
             var problem = view.answers().isEmpty() ? "no member is responding" : "quorum is lost";
             events.waiting(
-                    problem + "; Quorate does not repair external clusters",
+                    problem + "; Quorate does not repair adopted clusters",
                     view.at(),
                     Optional.empty());
         }

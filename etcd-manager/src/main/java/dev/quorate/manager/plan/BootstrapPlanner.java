@@ -200,8 +200,9 @@ final class BootstrapPlanner {
                         .then(
                                 restored
                                         ? Remedy.check("run the same restore again with -f FILE")
-                                        : Subcommand.CLUSTER_CREATE.with(
-                                                context.spec().name(), "-f", "FILE")));
+                                        : Subcommand.CLUSTER_CREATE
+                                                .on(context.spec().name())
+                                                .with("-f", "FILE")));
     }
 
     private Optional<Decision> prepareHost(Placement placement) {

@@ -143,7 +143,7 @@ record MembershipPlanner(PlanContext context) {
                                         Subcommand.MEMBER_ADD
                                                 .on(context.spec().name())
                                                 .comment("uses a new directory on this machine"))
-                        : Subcommand.HOST_CHECK
+                        : Subcommand.DOCTOR
                                 .on(context.spec().name())
                                 .comment("shows whether a spare is usable")
                                 .then(

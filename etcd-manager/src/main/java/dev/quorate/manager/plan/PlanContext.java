@@ -221,7 +221,7 @@ record PlanContext(
     /// Returns the remedy for a host that cannot be inspected.
     Remedy inspectionRemedy(HostView host) {
         return !host.spec().local()
-                ? Subcommand.HOST_CHECK.on(spec.name())
+                ? Subcommand.DOCTOR.on(spec.name())
                 : Remedy.check(
                                 "make sure that this user can read and write %s and the files next to it"
                                         .formatted(host.spec().dataDir()))

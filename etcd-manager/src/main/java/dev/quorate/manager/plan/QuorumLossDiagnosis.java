@@ -91,9 +91,7 @@ record QuorumLossDiagnosis(PlanContext context) {
                     .on(cluster)
                     .then(Subcommand.MEMBER_LOGS.on(cluster).with("MEMBER"));
         }
-        return Subcommand.HOST_CHECK
-                .on(cluster)
-                .then(recoverQuorum().comment("if the hosts are lost"));
+        return Subcommand.DOCTOR.on(cluster).then(recoverQuorum().comment("if the hosts are lost"));
     }
 
     private static String named(HostView host) {

@@ -147,7 +147,11 @@ public record EtcdBinaries(
                                     Subcommand.ETCD_INSTALL
                                             .with(version, "--from", directory)
                                             .comment("instead, if the change was intended"));
-            case COPIED -> Subcommand.ETCD_COPY.on("NAME").comment("copies the binaries again");
+            case COPIED ->
+                    Subcommand.ETCD_INSTALL
+                            .on("NAME")
+                            .with("--from-cluster")
+                            .comment("copies the binaries again");
             case OFFICIAL, GO_MODULES, DEBIAN, IMPORTED ->
                     Subcommand.ETCD_INSTALL
                             .with(version)

@@ -247,7 +247,7 @@ public record DataReplacement(
     public static OperatorException mismatch(ClusterRecord record) {
         var last = record.inPlace().orElseThrow();
         Remedy remedy =
-                Subcommand.BACKUP_WINDOW
+                Subcommand.BACKUP_STATUS
                         .on(record.name())
                         .comment("shows the other points that can be restored")
                         .then(

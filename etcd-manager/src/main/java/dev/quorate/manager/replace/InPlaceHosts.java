@@ -62,7 +62,7 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                     ErrorCode.HOST_UNREACHABLE,
                     "cannot stop etcd on %s, where it still responds and would keep serving the old data"
                             .formatted(String.join(", ", responding)),
-                    Subcommand.HOST_CHECK
+                    Subcommand.DOCTOR
                             .on(spec.name())
                             .comment(
                                     "then restore access, or stop etcd there or power off the"
@@ -146,7 +146,7 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
             throw refused(
                     ErrorCode.NO_FREE_HOST,
                     "cannot restore in place: no host of the cluster is reachable and usable",
-                    Subcommand.HOST_CHECK
+                    Subcommand.DOCTOR
                             .on(spec.name())
                             .then(
                                     Subcommand.DR_RECOVER_QUORUM
@@ -194,7 +194,7 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
     private Remedy reachOrSkip() {
         Remedy reach =
                 withoutHost().isEmpty()
-                        ? Subcommand.HOST_CHECK.on(spec.name())
+                        ? Subcommand.DOCTOR.on(spec.name())
                         : Subcommand.CLUSTER_APPLY
                                 .on(spec.name())
                                 .with("-f", "SPEC")

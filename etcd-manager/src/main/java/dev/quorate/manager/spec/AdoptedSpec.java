@@ -23,7 +23,7 @@ public record AdoptedSpec(String name, ExternalSpec access, Policies policies)
 
     @Override
     public String mode() {
-        return "external";
+        return "adopted";
     }
 
     @Override

@@ -75,7 +75,7 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
 
     /// Returns this spec as that of a managed cluster.
     ///
-    /// @throws dev.quorate.OperatorException if the cluster is external
+    /// @throws dev.quorate.OperatorException if the cluster is adopted
     default ManagedSpec requireManaged() {
         return managed().orElseThrow(() -> requireExternal().notManaged(name()));
     }

@@ -186,8 +186,10 @@ public record ExternalSpec(
         }
         Remedy adopt =
                 targets.isEmpty()
-                        ? Subcommand.CLUSTER_ADOPT.with(cluster, "--discover")
-                        : Subcommand.CLUSTER_ADOPT.with(cluster, "--ssh", SshTarget.list(targets));
+                        ? Subcommand.CLUSTER_ADOPT.on(cluster).with("--discover")
+                        : Subcommand.CLUSTER_ADOPT
+                                .on(cluster)
+                                .with("--ssh", SshTarget.list(targets));
         return Optional.of(
                 adopt.comment("copies the certificate again, after it was renewed on the nodes"));
     }
@@ -196,7 +198,7 @@ public record ExternalSpec(
     public OperatorException notManaged(String cluster) {
         var owner = installation == Installation.OTHER ? "" : " (" + installation.label() + ")";
         return ErrorCode.NOT_APPLICABLE.error(
-                "cluster \"%s\" is external: Quorate backs it up, but its owner%s manages its members and certificates"
+                "cluster \"%s\" is adopted: Quorate backs it up, but its owner%s manages its members and certificates"
                         .formatted(cluster, owner),
                 Subcommand.DR_RUNBOOK
                         .on(cluster)

@@ -151,7 +151,7 @@ class BootstrapPlannerTest {
         assertThat(((Refuse) decision).code()).isEqualTo(ErrorCode.HOST_OCCUPIED);
         assertThat(((Refuse) decision).problem()).contains("member x-1 of cluster x");
         assertThat(((Refuse) decision).remedy().text())
-                .endsWith("quorate cluster create c -f FILE");
+                .endsWith("quorate cluster create -c c -f FILE");
     }
 
     @Test

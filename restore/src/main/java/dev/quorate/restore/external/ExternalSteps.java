@@ -94,7 +94,8 @@ public final class ExternalSteps {
                 "cannot restore cluster \"%s\" in place: %s"
                         .formatted(cluster.name(), Text.printable(reason)),
                 Subcommand.CLUSTER_ADOPT
-                        .with(cluster.name(), "--ssh", "USER@HOST,...")
+                        .on(cluster.name())
+                        .with("--ssh", "USER@HOST,...")
                         .comment(
                                 "adds hosts; while etcd is down, edit `hosts` in "
                                         + cluster.state().specFile())

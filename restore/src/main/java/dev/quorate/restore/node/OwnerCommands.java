@@ -114,7 +114,8 @@ record OwnerCommands(Nodes nodes) {
                             .orElse(List.of());
             commands.add(
                     Subcommand.CLUSTER_ADOPT
-                            .with(name, "--ssh", SshTarget.list(all))
+                            .on(name)
+                            .with("--ssh", SshTarget.list(all))
                             .withAll(key)
                             .comment("when they have joined, adds them to the spec again"));
         }

@@ -49,7 +49,7 @@ final class ChainWarnings {
         var alarming = catalog.log().problems();
         if (!alarming.isEmpty()) {
             warnings.add(
-                    "%s unusable. For details, run `quorate backup window` on this store."
+                    "%s unusable. For details, run `quorate backup status` on this store."
                             .formatted(
                                     Text.count(
                                             alarming.size(),

@@ -92,7 +92,7 @@ public sealed interface Resolution {
             }
             var remedy =
                     nearest.isEmpty()
-                            ? Subcommand.BACKUP_WINDOW.on(catalog.backups().cluster())
+                            ? Subcommand.BACKUP_STATUS.on(catalog.backups().cluster())
                             : Remedy.check(
                                     "restore the nearest available point with "
                                             + String.join(" or ", nearest));

@@ -118,7 +118,7 @@ public record RestorePointResolver(
         return ErrorCode.SEGMENTS_MISSING.error(
                 "the archive no longer leads from backup %s to revision %d"
                         .formatted(baseId, revision),
-                Subcommand.BACKUP_WINDOW.on(catalog.backups().cluster()));
+                Subcommand.BACKUP_STATUS.on(catalog.backups().cluster()));
     }
 
     /// Refuses if newer data is missing, so that deleting objects cannot make an older point pass

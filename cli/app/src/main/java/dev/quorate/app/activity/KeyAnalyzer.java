@@ -98,7 +98,7 @@ final class KeyAnalyzer {
                                             + " and the spec disables archiving."
                                     : "Write rates are unknown, because the archiver has not"
                                             + " watched the cluster in the last hour.",
-                            Optional.of(Subcommand.BACKUP_ARCHIVE_STATUS.on(name))));
+                            Optional.of(Subcommand.BACKUP_STATUS.on(name))));
         }
         return new KeyUsage(
                 analysis.map(Analysis::snapshot),

@@ -33,7 +33,7 @@ import java.util.Optional;
 
 /// Builds one [RestoreAdvice] from the backup store, without downloading a snapshot.
 final class RestoreAdvisor {
-    /// The default of `backup find`.
+    /// The default of `backup log --deleted`.
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(10);
 
     private static final int BURSTS_MAX = 10;
@@ -116,7 +116,7 @@ final class RestoreAdvisor {
             commands.add(
                     command(
                             "Find the deleted keys and the command that restores them",
-                            Subcommand.BACKUP_FIND
+                            Subcommand.BACKUP_LOG
                                     .on(scope.name())
                                     .with("--deleted", "", "--from-revision", revision + 1)));
         }

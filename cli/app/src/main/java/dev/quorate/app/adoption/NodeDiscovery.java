@@ -145,7 +145,8 @@ public final class NodeDiscovery {
                     "%s advertises no client URL that other machines can reach"
                             .formatted(found.source()),
                     Subcommand.CLUSTER_ADOPT
-                            .with(cluster, "--discover")
+                            .on(cluster)
+                            .with("--discover")
                             .comment("run it on " + given.host()));
         }
         return new Node(target, files, found);

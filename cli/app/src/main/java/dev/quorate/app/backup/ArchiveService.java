@@ -2,11 +2,13 @@ package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 
+import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 
 import java.io.IOException;
@@ -37,9 +39,7 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
             SpoolState spool,
             Optional<Archiver> daemon,
             List<GapInfo> gaps,
-            @JsonIgnore List<WindowInfo.Unusable> unusable,
-            @JsonIgnore boolean rolledBack,
-            @JsonIgnore boolean healthy) {}
+            @JsonIgnore boolean rolledBack) {}
 
     /// The last heartbeat of the daemon's archiver.
     public record Archiver(
@@ -80,7 +80,7 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
         if (scope.cluster().isPresent()) {
             var cluster = scope.cluster().get();
             archiver = ArchiverHeartbeat.read(cluster.state()).map(beat -> archiver(beat, now));
-            view = Optional.of(cluster.observe(PROBE_TIMEOUT));
+            view = observe(cluster);
             spool = SpoolState.ofAnyMachine(cluster.state());
         }
         var following =
@@ -116,12 +116,17 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                 spool,
                 archiver,
                 log.gaps().stream().map(ArchiveService::gap).toList(),
-                WindowInfo.Unusable.of(log),
-                rolledBack,
-                archived.isPresent()
-                        && !rolledBack
-                        && log.unintendedGaps().isEmpty()
-                        && log.problems().isEmpty());
+                rolledBack);
+    }
+
+    private static Optional<ClusterView> observe(Cluster cluster)
+            throws IOException, InterruptedException {
+        try {
+            return Optional.of(cluster.observe(PROBE_TIMEOUT));
+        } catch (OperatorException _) {
+            // The backups matter most when the cluster or its credentials are gone.
+            return Optional.empty();
+        }
     }
 
     private static Archiver archiver(ArchiverHeartbeat beat, Instant now) {

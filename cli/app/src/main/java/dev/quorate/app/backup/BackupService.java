@@ -300,14 +300,14 @@ public record BackupService(InstantSource clock, BackupScope scope) {
                     Subcommand.BACKUP_NOW
                             .on(scope.name())
                             .comment("a running daemon records it within a minute")
-                            .then(Subcommand.BACKUP_WINDOW.on(scope.name())));
+                            .then(Subcommand.BACKUP_STATUS.on(scope.name())));
         }
         var branch = branches.named(id);
         if (branches.rivalsOf(branch).isEmpty()) {
             throw ErrorCode.USAGE.error(
                     "lineage %s has not forked, so there is nothing to choose".formatted(id),
                     "Nothing was changed.",
-                    Subcommand.BACKUP_WINDOW.on(scope.name()));
+                    Subcommand.BACKUP_STATUS.on(scope.name()));
         }
         var own = scope.ownLineage();
         return new Choice(
@@ -326,7 +326,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             throw ErrorCode.CONFLICT.error(
                     "another choice of a branch was recorded in the meantime",
                     "This choice was not recorded.",
-                    Subcommand.BACKUP_WINDOW.on(scope.name()));
+                    Subcommand.BACKUP_STATUS.on(scope.name()));
         }
         cluster.state()
                 .append(

@@ -61,12 +61,8 @@ public final class ControlPlaneBackup {
     public static Remedy enable(ClusterSpec spec) {
         return spec.accessibleHosts().isEmpty()
                 ? Subcommand.CLUSTER_ADOPT
-                        .with(
-                                spec.name(),
-                                "--ssh",
-                                "USER@HOST,...",
-                                "--escrow-recipient",
-                                "AGE_KEY")
+                        .on(spec.name())
+                        .with("--ssh", "USER@HOST,...", "--escrow-recipient", "AGE_KEY")
                         .comment(
                                 "on a machine with SSH access to the nodes; AGE_KEY is from"
                                         + " age-keygen")

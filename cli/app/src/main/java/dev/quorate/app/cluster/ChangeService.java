@@ -289,7 +289,8 @@ public record ChangeService(
         var before = failure.changedNothing() ? "No member was changed." : failure.unchanged();
         var remaining =
                 intent instanceof Intent.Reconcile
-                        ? " To see the remaining steps: quorate cluster plan " + cluster.name()
+                        ? " To see the remaining steps: quorate cluster apply --dry-run -c "
+                                + cluster.name()
                         : "";
         return failure.withUnchanged(before + " The spec was already updated." + remaining);
     }

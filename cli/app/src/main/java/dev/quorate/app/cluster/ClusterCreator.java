@@ -224,7 +224,7 @@ public record ClusterCreator(
         if (name != null && !spec.name().equals(name)) {
             throw ErrorCode.USAGE.error(
                     "%s describes cluster \"%s\", not \"%s\"".formatted(file, spec.name(), name),
-                    Subcommand.CLUSTER_CREATE.with(spec.name(), "-f", file.toString()));
+                    Subcommand.CLUSTER_CREATE.on(spec.name()).with("-f", file.toString()));
         }
         return spec;
     }

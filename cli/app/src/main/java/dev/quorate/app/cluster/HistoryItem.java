@@ -3,6 +3,7 @@ package dev.quorate.app.cluster;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 import dev.quorate.Remedy;
+import dev.quorate.StableCode;
 import dev.quorate.Text;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.Journal.Operation;
@@ -20,6 +21,7 @@ import java.util.Set;
 /// @param command the command line of an operation, or the text of an event
 /// @param closedAt the end of a wait or a refusal
 /// @param code the error code of a refusal
+/// @param reason the exact cause of a refusal
 /// @param entries the journal entries of an operation's steps
 public record HistoryItem(
         Optional<String> id,
@@ -29,7 +31,8 @@ public record HistoryItem(
         String command,
         boolean closed,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> closedAt,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) String code,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<StableCode> code,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String reason,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Remedy remedy,
         String result,
         long stepsDone,
@@ -41,11 +44,11 @@ public record HistoryItem(
     public record Entry(
             Instant at, String type, String step, String reason, Map<String, String> evidence) {}
 
-    /// Returns an operation's command, or an event's text with its kind and error code.
+    /// Returns an operation's command, or an event's text with its kind and reason.
     public String title() {
         return id.isPresent() || SELF_EXPLANATORY.contains(kind)
                 ? command
-                : (kind + " " + code).strip() + ": " + command;
+                : (kind + " " + reason).strip() + ": " + command;
     }
 
     static HistoryItem of(Operation operation) {
@@ -71,6 +74,7 @@ public record HistoryItem(
                 operation.command(),
                 operation.closed(),
                 Optional.empty(),
+                Optional.empty(),
                 "",
                 Remedy.NONE,
                 operation.result(),
@@ -92,6 +96,7 @@ public record HistoryItem(
                 event.text(),
                 !hasDuration || event.endedAt().isPresent(),
                 event.endedAt(),
+                Optional.of(event.code()).filter(code -> !code.isEmpty()).map(StableCode::ofReason),
                 event.code(),
                 event.remedy(),
                 result,

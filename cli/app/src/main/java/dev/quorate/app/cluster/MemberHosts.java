@@ -183,7 +183,7 @@ public final class MemberHosts {
                                     .formatted(host, at.inspectionError()),
                             at.spec().local()
                                     ? Subcommand.CLUSTER_STATUS.on(cluster)
-                                    : Subcommand.HOST_CHECK.on(cluster))
+                                    : Subcommand.DOCTOR.on(cluster))
                     .as(Failure.REFUSED);
         }
         if (!at.vacant()) {

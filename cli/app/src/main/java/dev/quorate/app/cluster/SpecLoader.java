@@ -45,7 +45,7 @@ public record SpecLoader(
         var spec = read(file, source.map(reader::inheriting).orElse(reader), List.of(), progress);
         if (!spec.can(Capability.PROVISION)) {
             throw notApplicable(
-                    "%s describes an external cluster, which Quorate cannot create".formatted(file),
+                    "%s describes an adopted cluster, which Quorate cannot create".formatted(file),
                     Remedy.check(
                             "use --to-file instead, and restore the file as `quorate dr runbook`"
                                     + " describes"));
@@ -81,11 +81,11 @@ public record SpecLoader(
             throw notApplicable(
                     "%s describes cluster \"%s\", not \"%s\""
                             .formatted(file, desired.name(), current.name()),
-                    Subcommand.CLUSTER_PLAN.on(desired.name()).with("-f", file.toString()));
+                    Subcommand.CLUSTER_APPLY.on(desired.name()).with("-f", file, "--dry-run"));
         }
         if (!desired.mode().equals(current.mode())) {
             throw notApplicable(
-                    "cannot switch between a managed and an external cluster: %s must %s spec.external"
+                    "cannot switch between a managed and an adopted cluster: %s must %s spec.external"
                             .formatted(
                                     file, cluster.can(Capability.PROVISION) ? "not have" : "have"),
                     Remedy.check("start from a copy of " + cluster.state().specFile()));

@@ -58,8 +58,9 @@ public record ClusterBinaries(Clusters clusters, EtcdInstaller installer, Machin
                                     unavailable
                                             .remedy()
                                             .then(
-                                                    Subcommand.ETCD_COPY
+                                                    Subcommand.ETCD_INSTALL
                                                             .on(cluster.name())
+                                                            .with("--from-cluster")
                                                             .comment(
                                                                     "instead, from a running"
                                                                             + " member")

@@ -26,32 +26,38 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
     /// @throws OperatorException if the spec has no servers
     public static Servers read(Clusters clusters, @Nullable Path file, @Nullable String cluster)
             throws IOException {
-        Servers servers;
-        if (file != null) {
-            servers =
-                    new Servers(
-                            new SpecReader(clusters.managerState().store())
-                                    .readStored(file)
-                                    .orThrow(),
-                            file);
-        } else {
-            try (var opened = clusters.open(cluster)) {
-                servers = new Servers(opened.spec(), null);
-            }
-        }
-        if (servers.hosts().isEmpty()
-                && (servers.spec.can(Capability.PROVISION)
-                        || servers.spec.accessibleHosts().isEmpty())) {
+        Servers servers = readAny(clusters, file, cluster);
+        if (servers.isEmpty()) {
             throw ErrorCode.USAGE.error(
                     "cluster \"%s\" has no hosts that are reached over SSH"
                             .formatted(servers.spec.name()),
                     !servers.spec.can(Capability.PROVISION)
                             ? Subcommand.CLUSTER_ADOPT
-                                    .with(servers.spec.name(), "--ssh", "USER@HOST")
+                                    .on(servers.spec.name())
+                                    .with("--ssh", "USER@HOST")
                                     .comment("adds hosts")
                             : Subcommand.DOCTOR.run().comment("checks this machine"));
         }
         return servers;
+    }
+
+    /// Like [#read], but accepts a spec without servers.
+    public static Servers readAny(Clusters clusters, @Nullable Path file, @Nullable String cluster)
+            throws IOException {
+        if (file != null) {
+            var reader = new SpecReader(clusters.managerState().store());
+            return new Servers(reader.readStored(file).orThrow(), file);
+        }
+        try (var opened = clusters.open(cluster)) {
+            return new Servers(opened.spec(), null);
+        }
+    }
+
+    /// Returns whether there is no server to check. This machine counts if it is an adopted node.
+    public boolean isEmpty() {
+        return spec.can(Capability.PROVISION)
+                ? hosts().isEmpty()
+                : spec.accessibleHosts().isEmpty();
     }
 
     public List<HostSpec> hosts() {

@@ -9,7 +9,6 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.ResultJson;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.schedule.SchedulePause;
@@ -76,14 +75,10 @@ public record ScheduleService(Clusters clusters, InstantSource clock, JobSource 
         }
     }
 
-    /// Returns the next `count` runs of one schedule, or of each if `name` is null.
-    public ResultJson.Items<Upcoming> next(
-            @Nullable String clusterName, @Nullable String name, int count) throws IOException {
+    /// Returns the next `count` runs of each schedule, in the order of their times.
+    public List<Upcoming> next(@Nullable String clusterName, int count) throws IOException {
         try (var cluster = clusters.open(clusterName)) {
-            var schedules =
-                    name == null
-                            ? new ScheduleRecords(cluster.state()).schedules(cluster.spec())
-                            : List.of(find(cluster, name));
+            var schedules = new ScheduleRecords(cluster.state()).schedules(cluster.spec());
             var runs = new ArrayList<Upcoming>();
             for (var schedule : schedules) {
                 var at = schedule.nextAfter(clock.instant());
@@ -98,7 +93,7 @@ public record ScheduleService(Clusters clusters, InstantSource clock, JobSource 
                 }
             }
             runs.sort(Comparator.comparing(Upcoming::at));
-            return new ResultJson.Items<>(runs);
+            return runs;
         }
     }
 

@@ -83,7 +83,7 @@ public record DefragService(ChangeService changes, InstantSource clock) {
                             : "compacting only to revision %d of %d: the archive is behind"
                                     .formatted(limit, revision);
             var remedy =
-                    Subcommand.BACKUP_ARCHIVE_STATUS
+                    Subcommand.BACKUP_STATUS
                             .on(cluster.name())
                             .comment("the daemon must be archiving")
                             .then(

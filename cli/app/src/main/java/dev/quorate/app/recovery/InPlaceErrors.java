@@ -15,7 +15,7 @@ import java.util.Set;
 /// errors have advice for a new cluster, which can be destroyed and created again.
 final class InPlaceErrors {
     private static final Set<Subcommand> DIAGNOSES =
-            Set.of(Subcommand.MEMBER_LOGS, Subcommand.HOST_CHECK, Subcommand.HOST_TRUST);
+            Set.of(Subcommand.MEMBER_LOGS, Subcommand.DOCTOR, Subcommand.HOST_TRUST);
 
     private static final String UNVERIFIED =
             "The members are running and serve unverified data. Do not let clients use the cluster."

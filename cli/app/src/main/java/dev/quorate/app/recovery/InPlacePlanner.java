@@ -179,7 +179,7 @@ public final class InPlacePlanner implements Closeable {
                                 cluster.refused(
                                         ErrorCode.NOT_APPLICABLE,
                                         "cluster \"%s\" has never been restored in place",
-                                        Subcommand.BACKUP_WINDOW
+                                        Subcommand.BACKUP_STATUS
                                                 .on(cluster.record().name())
                                                 .comment("shows the points that can be restored")));
         var view = cluster.observe();

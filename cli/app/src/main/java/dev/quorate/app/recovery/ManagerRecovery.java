@@ -142,7 +142,8 @@ public record ManagerRecovery(
             throw ErrorCode.ESCROW_MISSING.error(
                     "there is no escrow of cluster \"%s\" in %s".formatted(name, address),
                     Subcommand.CLUSTER_ADOPT
-                            .with(name, "--discover")
+                            .on(name)
+                            .with("--discover")
                             .withAll(store)
                             .with("--trust", "FINGERPRINT")
                             .comment("if it was adopted: continues its backups")

@@ -122,7 +122,7 @@ public record QuorumStarter(
                         "cluster \"%s\" has quorum again, but at revision %d, and the backups have revision %d"
                                 .formatted(cluster.name(), view.revision(), known),
                         "The members were started.",
-                        Subcommand.BACKUP_WINDOW
+                        Subcommand.BACKUP_STATUS
                                 .on(cluster.name())
                                 .comment("shows the points that can be restored"));
             }

@@ -164,7 +164,7 @@ record RecoverySources(
                                                         .comment("shows what is lost"))
                                         .collect(Remedy.inOrder())
                                         .then(
-                                                Subcommand.BACKUP_WINDOW
+                                                Subcommand.BACKUP_STATUS
                                                         .on(cluster.handle().name())
                                                         .comment(
                                                                 "checks the store, and shows older"

@@ -35,7 +35,7 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
         var name = cluster.name();
         if (!external.restorableOnHosts()) {
             var problem =
-                    "cannot restore cluster \"%s\" in place: it is external (%s), and Quorate automates this only for kubeadm, systemd units and StatefulSets"
+                    "cannot restore cluster \"%s\" in place: it is adopted (%s), and Quorate automates this only for kubeadm, systemd units and StatefulSets"
                             .formatted(name, external.installation().label());
             return Optional.of(after(refusal(problem, Remedy.NONE), cluster, restoreCommand, now));
         }
@@ -46,11 +46,11 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                         .collect(Collectors.joining(","));
         var refusal =
                 refusal(
-                        "cannot restore cluster \"%s\" in place: it is external (%s), and its spec lists no hosts"
+                        "cannot restore cluster \"%s\" in place: it is adopted (%s), and its spec lists no hosts"
                                 .formatted(name, external.installation().label()),
                         Subcommand.CLUSTER_ADOPT
+                                .on(name)
                                 .with(
-                                        name,
                                         "--ssh",
                                         nodes.isEmpty()
                                                 ? external.endpoints().getFirst().getHost()

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.StableCode;
 import dev.quorate.Text;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.format.Agreement;
@@ -120,7 +121,8 @@ public sealed interface RestorePreview {
     record Unreachable(
             boolean reachable,
             Target target,
-            ErrorCode code,
+            StableCode code,
+            ErrorCode reason,
             String problem,
             Nearest nearest,
             @JsonIgnore OperatorException error)
@@ -135,6 +137,7 @@ public sealed interface RestorePreview {
                             Optional.empty(),
                             Optional.empty(),
                             Optional.empty()),
+                    cause.exception().code().stable(),
                     cause.exception().code(),
                     cause.exception().problem(),
                     new Nearest(cause.before().map(Point::of), cause.after().map(Point::of)),

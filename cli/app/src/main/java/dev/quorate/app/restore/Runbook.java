@@ -35,7 +35,7 @@ record Runbook(RunbookFacts facts) {
     String etcd() {
         return switch (facts.spec()) {
             case AdoptedSpec(_, var external, _) ->
-                    "external (%s), %s"
+                    "adopted (%s), %s"
                             .formatted(
                                     external.installation().label(),
                                     external.endpoints().stream()

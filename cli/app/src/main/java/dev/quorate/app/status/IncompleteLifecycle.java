@@ -100,8 +100,9 @@ public final class IncompleteLifecycle {
     /// needs its original command line.
     private static Remedy resumeCommand(Cluster cluster) throws IOException {
         if (cluster.record().origin().isEmpty()) {
-            return Subcommand.CLUSTER_CREATE.with(
-                    cluster.name(), "-f", cluster.state().specFile().toString());
+            return Subcommand.CLUSTER_CREATE
+                    .on(cluster.name())
+                    .with("-f", cluster.state().specFile().toString());
         }
         return cluster.state().journal().operations().reversed().stream()
                 .filter(operation ->

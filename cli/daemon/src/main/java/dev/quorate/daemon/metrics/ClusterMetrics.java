@@ -87,7 +87,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
             series.gauge(
                     "quorate_cluster_failure_tolerance",
                     "Number of voters that can fail without loss of quorum; negative if quorum is"
-                            + " lost; omitted if a voter of an external cluster has never been"
+                            + " lost; omitted if a voter of an adopted cluster has never been"
                             + " reachable",
                     view.quorum().faultTolerance());
         }
@@ -113,7 +113,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
         if (probe.spec().can(Capability.PROVISION) || member.state() != MemberView.State.UNKNOWN) {
             own.gauge(
                     "quorate_member_healthy",
-                    "1 if the member serves linearizable reads; omitted for a member of an external"
+                    "1 if the member serves linearizable reads; omitted for a member of an adopted"
                             + " cluster that has never been reachable",
                     member.healthy());
         }

@@ -285,7 +285,7 @@ class PagesTest {
         var pages = pages();
         var html = pages.handle(Request.of("/")).text();
 
-        assertThat(html).contains("quorate cluster adopt prod --discover");
+        assertThat(html).contains("quorate cluster adopt -c prod --discover");
         var assets =
                 Pattern.compile("<(?:script src|link [^>]*href)=\"([^\"]+)")
                         .matcher(html)

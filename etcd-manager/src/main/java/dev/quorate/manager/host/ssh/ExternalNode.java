@@ -206,6 +206,6 @@ public record ExternalNode(
     private OperatorException failed(ErrorCode code, String action, String reason) {
         return code.error(
                 "cannot %s on node %s: %s".formatted(action, host.name(), Text.printable(reason)),
-                Subcommand.HOST_CHECK.on(cluster));
+                Subcommand.DOCTOR.on(cluster));
     }
 }

@@ -78,8 +78,7 @@ sealed class Declaration permits Key {
         children.stream()
                 .filter(key -> key.managedOnly)
                 .flatMap(key -> section.field(key.name).stream())
-                .forEach(
-                        key -> key.refuseKey("does not apply to an external cluster", "remove it"));
+                .forEach(key -> key.refuseKey("does not apply to an adopted cluster", "remove it"));
     }
 
     Optional<Section> outer(Section in) {

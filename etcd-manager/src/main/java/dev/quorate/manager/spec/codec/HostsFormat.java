@@ -103,7 +103,7 @@ final class HostsFormat {
                                 "hosts",
                                 Item::of,
                                 "Members are placed on the first suitable hosts, and the rest are"
-                                        + " spares. For an external cluster: its nodes.")
+                                        + " spares. For an adopted cluster: its nodes.")
                         .constraint("minItems: 1, maxItems: " + HOSTS_MAX)
                         .constraint(
                                 "items: {anyOf: [{required: [address]}, {required: [local],"

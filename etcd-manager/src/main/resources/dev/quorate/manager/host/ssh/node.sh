@@ -1,4 +1,4 @@
-# The functions that ExternalNode runs on any node of an external cluster. The script of the installation follows, and
+# The functions that ExternalNode runs on any node of an adopted cluster. The script of the installation follows, and
 # defines enabled, running and stop_etcd. The arguments are etcd's data directory, its separate log directory and the
 # owner of both (each may be empty), and a function with its arguments. Each function can be interrupted at any point
 # and run again.

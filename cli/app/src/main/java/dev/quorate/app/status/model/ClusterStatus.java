@@ -76,7 +76,7 @@ public record ClusterStatus(
         if (has(Condition.Reason.MANAGER_STARVED)) {
             return true;
         }
-        return decision.code()
+        return decision.reason()
                 .filter(code ->
                         code.equals("PAUSED")
                                 ? has(Condition.Reason.REPAIR_PAUSED)

@@ -1,6 +1,7 @@
 package dev.quorate.app.status.model;
 
 import dev.quorate.Remedy;
+import dev.quorate.StableCode;
 import dev.quorate.manager.state.ReconcileStatus;
 
 import java.time.Instant;
@@ -12,20 +13,24 @@ import java.util.stream.Stream;
 ///
 /// @param kind `healthy`, `acting`, `waiting` or `refused`
 /// @param code the error code of a refusal
+/// @param reason the exact cause of a refusal
 /// @param until when a wait ends
 /// @param others further refusals and waits that are in effect at the same time
 public record DaemonDecision(
         String kind,
-        Optional<String> code,
-        String reason,
+        Optional<StableCode> code,
+        Optional<String> reason,
+        String message,
         Optional<Remedy> remedy,
         Instant since,
         Optional<Instant> until,
         List<DaemonDecision> others) {
     public static DaemonDecision of(ReconcileStatus status) {
+        Optional<String> reason = Optional.of(status.code()).filter(text -> !text.isEmpty());
         return new DaemonDecision(
                 status.kind(),
-                Optional.of(status.code()).filter(text -> !text.isEmpty()),
+                reason.map(StableCode::ofReason),
+                reason,
                 status.text(),
                 Optional.of(status.remedy()).filter(text -> !text.isEmpty()),
                 status.since(),
@@ -42,8 +47,8 @@ public record DaemonDecision(
         return kind.equals("healthy");
     }
 
-    /// Returns the kind and the code, such as `refused QUORUM_LOST`.
+    /// Returns the kind and the reason, such as `refused QUORUM_LOST`.
     public String label() {
-        return kind + code.map(text -> " " + text).orElse("");
+        return kind + reason.map(text -> " " + text).orElse("");
     }
 }

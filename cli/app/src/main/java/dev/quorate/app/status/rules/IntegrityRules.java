@@ -86,7 +86,7 @@ final class IntegrityRules {
                         .map(branch ->
                                 "branch %s has %s".formatted(branch.id(), branch.description()))
                         .collect(Collectors.joining("; "));
-        var window = Subcommand.BACKUP_WINDOW.on(name).comment("lists the branches");
+        var window = Subcommand.BACKUP_STATUS.on(name).comment("lists the branches");
         var choose =
                 own.map(branch ->
                                 Subcommand.BACKUP_CHOOSE_BRANCH
@@ -139,7 +139,7 @@ final class IntegrityRules {
         var newest =
                 Collections.max(mismatches, Comparator.comparing(HistoryFindings.Mismatch::at));
         var remedy =
-                Subcommand.BACKUP_WINDOW
+                Subcommand.BACKUP_STATUS
                         .on(name)
                         .comment("shows what can still be restored")
                         .then(
@@ -231,7 +231,7 @@ final class IntegrityRules {
             return Optional.empty();
         }
         Remedy remedy =
-                Subcommand.BACKUP_WINDOW
+                Subcommand.BACKUP_STATUS
                         .on(facts.name())
                         .comment("shows the earlier data")
                         .then(
@@ -251,7 +251,7 @@ final class IntegrityRules {
         if (doubt.isEmpty()) {
             return Optional.empty();
         }
-        Remedy window = Subcommand.BACKUP_WINDOW.on(facts.name());
+        Remedy window = Subcommand.BACKUP_STATUS.on(facts.name());
         Condition found =
                 Condition.of(Reason.CONTINUITY_UNVERIFIED, doubt.get().message())
                         .withSince(doubt.get().at())

@@ -74,7 +74,7 @@ public final class LifecycleRules {
                         ? Subcommand.CLUSTER_APPLY
                                 .on(facts.name())
                                 .comment("stops them and quarantines their data")
-                        : Subcommand.HOST_CHECK
+                        : Subcommand.DOCTOR
                                 .on(facts.name())
                                 .comment("Quorate needs SSH to stop them");
         return Optional.of(

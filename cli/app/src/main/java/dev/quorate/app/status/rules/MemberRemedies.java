@@ -155,7 +155,7 @@ final class MemberRemedies {
         if (server.isEmpty()) {
             return Subcommand.MEMBER_LOGS.on(cluster).with(member.label());
         }
-        var check = Subcommand.HOST_CHECK.on(cluster);
+        var check = Subcommand.DOCTOR.on(cluster);
         // If no server is reachable, the cause is probably on this machine.
         if (server.get().answered().isPresent()
                 || view.hosts().stream().noneMatch(HostView::reachable)) {
@@ -182,7 +182,7 @@ final class MemberRemedies {
         var quorum = view.quorum();
         // `cluster apply` can do nothing about a server that it cannot reach.
         if (view.hosts().stream().noneMatch(host -> host.spec().local() || host.reachable())) {
-            return Subcommand.HOST_CHECK.on(cluster);
+            return Subcommand.DOCTOR.on(cluster);
         }
         return members.stream()
                 .filter(member -> quorum.held() && member.needsReplacement())

@@ -253,6 +253,6 @@ final class ProtectionRules {
     }
 
     private static Remedy archiveStatus(ClusterFacts facts) {
-        return Subcommand.BACKUP_ARCHIVE_STATUS.on(facts.name());
+        return Subcommand.BACKUP_STATUS.on(facts.name());
     }
 }

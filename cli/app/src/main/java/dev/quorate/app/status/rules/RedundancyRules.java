@@ -242,7 +242,7 @@ final class RedundancyRules {
                         Condition.of(Reason.SSH_UNREACHABLE, host.name(), message)
                                 .withRemedy(
                                         host.sshRemedy()
-                                                .orElse(Subcommand.HOST_CHECK.on(facts.name()))));
+                                                .orElse(Subcommand.DOCTOR.on(facts.name()))));
             }
         }
         return conditions;

@@ -115,7 +115,7 @@ public final class StoreRules {
         var past =
                 last.protection().equals(StoreProtection.NONE)
                         ? Remedy.NONE
-                        : Subcommand.BACKUP_WINDOW
+                        : Subcommand.BACKUP_STATUS
                                 .on(cluster)
                                 .with(
                                         "--store-time",

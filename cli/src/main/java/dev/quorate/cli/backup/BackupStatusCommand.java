@@ -1,9 +1,13 @@
 package dev.quorate.cli.backup;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.app.backup.ArchiveService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.WindowInfo;
+import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -13,26 +17,39 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/// Shows the recovery window.
+/// Shows the state of the archive and the recovery window.
 @Command(
-        name = "window",
+        name = "status",
         description = {
-            "Show the recovery window: the revisions that can be restored",
-            "A range starts at the oldest uncompacted revision of its first snapshot. CONFIRMED is"
-                + " the revision up to which snapshots have confirmed the archive. Exits with code"
-                + " 3 if there is a gap that retention did not cause, a mismatch or an undecided"
-                + " fork."
+            "Show what can be restored, and how far the archive is behind",
+            "Reads the backup store and works without the daemon. The table is the recovery window."
+                + " A range starts at the oldest uncompacted revision of its first snapshot."
+                + " CONFIRMED is the revision up to which snapshots have confirmed the archive.",
+            "Exits with code 3 if nothing can be restored, the cluster was rolled back, or there is"
+                + " a suspicious object, a mismatch, an undecided fork or a gap that retention did"
+                + " not cause."
         },
         footer = {
-            "  quorate backup window -c prod",
-            "  quorate backup window -c prod --store s3://etcd-backups"
+            "  quorate backup status -c prod",
+            "  quorate backup status -c prod --store s3://etcd-backups"
         })
-public final class BackupWindowCommand extends RepositoryCommand {
+public final class BackupStatusCommand extends RepositoryCommand {
+    private record Result(@JsonUnwrapped WindowInfo window, ArchiveService.Status archive) {
+        boolean healthy() {
+            return window.healthy() && !window.items().isEmpty() && !archive.rolledBack();
+        }
+    }
+
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
+        // The store may take long to respond, or not respond at all.
+        if (!output.format.document() && store.address(spec.commandLine()).isEmpty()) {
+            localRecords(option.name).ifPresent(this::printLocal);
+        }
         try (var scope = openForReading()) {
-            var window = services().backups(scope).window(terminal());
-            terminal().print(window, output.format, this::print);
+            WindowInfo window = services().backups(scope).window(terminal());
+            var result = new Result(window, services().archive(scope).status());
+            terminal().print(result, output.format, this::print);
             window.unusable().forEach(object -> terminal().warning(object.warning()));
             warnOf(window.unread());
             if (!window.branches().isEmpty() && window.latest().isEmpty()) {
@@ -42,11 +59,23 @@ public final class BackupWindowCommand extends RepositoryCommand {
                                         + " data for this cluster");
                 scope.cluster().ifPresent(cluster -> suggestChoice(window, cluster.name()));
             }
-            return window.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
+            return result.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
 
-    private void print(WindowInfo window) {
+    private void printLocal(BackupStatus local) {
+        String problem = local.archiveProblem().map(why -> "; " + Text.printable(why)).orElse("");
+        terminal().data(BackupView.field("Local", local.restorable() + problem));
+    }
+
+    private void print(Result result) {
+        new ArchiveView(terminal(), output.format, services().clock().instant())
+                .print(result.archive());
+        terminal().data("");
+        printWindow(result.window());
+    }
+
+    private void printWindow(WindowInfo window) {
         var table =
                 new Table("FIRST REV", "LAST REV", "CONFIRMED", "UNTIL", "SNAPSHOTS", "LINEAGE");
         var several = window.items().stream().map(WindowInfo.Range::lineage).distinct().count() > 1;

@@ -3,49 +3,15 @@ package dev.quorate.cli.backup;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ArchiveService;
 import dev.quorate.app.backup.Revisions;
-import dev.quorate.cli.output.ExitCode;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Format;
 
-import picocli.CommandLine.Command;
-
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Shows how far the archive is behind the cluster.
-@Command(
-        name = "status",
-        description = {
-            "Show how far the archive is behind the cluster",
-            "Reads the backup store and works without the daemon. Exits with code 3 if nothing is"
-                + " archived, the archive has gaps or suspicious objects, or the cluster was rolled"
-                + " back."
-        },
-        footer = {
-            "  quorate backup archive status -c prod",
-            "  quorate backup archive status -c prod --store s3://etcd-backups -o json"
-        })
-public final class ArchiveStatusCommand extends RepositoryCommand {
-    @Override
-    public Integer call() throws IOException, InterruptedException {
-        if (!output.format.document() && store.address(spec.commandLine()).isEmpty()) {
-            localRecords(option.name)
-                    .ifPresent(local ->
-                            field(
-                                    "Local",
-                                    local.restorable()
-                                            + local.archiveProblem()
-                                                    .map(why -> "; " + Text.printable(why))
-                                                    .orElse("")));
-        }
-        try (var scope = openForReading()) {
-            var status = services().archive(scope).status();
-            terminal().print(status, output.format, this::print);
-            return status.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
-        }
-    }
-
-    private void print(ArchiveService.Status status) {
+/// Prints how far the archive is behind the cluster.
+record ArchiveView(Terminal terminal, Format format, Instant now) {
+    void print(ArchiveService.Status status) {
         var source =
                 status.archivedAt()
                         .map(at -> ", received " + ago(at))
@@ -74,7 +40,7 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
                                 Text.count(status.spool().segments(), "segment"),
                                 Text.size(status.spool().bytes())));
         status.daemon().ifPresent(this::print);
-        if (output.format == Format.WIDE) {
+        if (format == Format.WIDE) {
             status.lineage().ifPresent(lineage -> field("Lineage", lineage));
         }
         for (var gap : status.gaps()) {
@@ -86,7 +52,6 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
                                 + Text.printable(gap.reason()));
             }
         }
-        status.unusable().forEach(object -> terminal().warning(object.warning()));
     }
 
     private void print(ArchiveService.Archiver archiver) {
@@ -105,10 +70,10 @@ public final class ArchiveStatusCommand extends RepositoryCommand {
     }
 
     private String ago(Instant time) {
-        return Text.ago(Duration.between(time, services().clock().instant()));
+        return Text.ago(Duration.between(time, now));
     }
 
     private void field(String name, String value) {
-        terminal().data(BackupView.field(name, value));
+        terminal.data(BackupView.field(name, value));
     }
 }

@@ -1,5 +1,6 @@
-package dev.quorate.cli.option;
+package dev.quorate.cli.restore;
 
+import dev.quorate.cli.option.TimePoint;
 import dev.quorate.restore.kubeadm.FileReview;
 
 import org.jspecify.annotations.Nullable;

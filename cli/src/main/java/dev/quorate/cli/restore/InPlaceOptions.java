@@ -1,0 +1,68 @@
+package dev.quorate.cli.restore;
+
+import dev.quorate.app.Caller;
+import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.cluster.Timeouts;
+import dev.quorate.app.recovery.InPlacePlanner;
+import dev.quorate.app.wiring.Services;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.ChangeOptions;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.HistoryOptions;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.OverrideOptions;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.manager.control.Cluster;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The options from which an in-place restore is planned. [InPlaceFlow] adds those that apply it.
+class InPlaceOptions {
+    @Mixin ClusterOption option;
+    @Mixin StoreOptions store;
+    @Mixin IdentityOption identity;
+    @Mixin TrustOption trust;
+    @Mixin HistoryOptions history;
+    @Mixin private NodeFileOptions files;
+    @Mixin private OverrideOptions override;
+    @Mixin OutputOptions output;
+
+    Timeouts timeouts() {
+        return new ChangeOptions().timeouts();
+    }
+
+    InPlacePlanner planner(
+            Services services,
+            Cluster cluster,
+            @Nullable Path specFile,
+            Caller caller,
+            Terminal terminal,
+            CommandLine commandLine)
+            throws IOException, InterruptedException {
+        var skip = override.reasonFor(ClusterService.UNREACHABLE_HOSTS, commandLine).isPresent();
+        return services.inPlace()
+                .open(
+                        cluster,
+                        new InPlacePlanner.Options(
+                                store.address(commandLine),
+                                identity.identities(),
+                                trust.fingerprints(),
+                                history.choice(),
+                                files.choice(services.clock().instant(), commandLine),
+                                skip,
+                                Optional.ofNullable(specFile),
+                                terminal.arguments(),
+                                caller,
+                                timeouts()),
+                        terminal);
+    }
+}
