@@ -84,10 +84,12 @@ public record ClientCredentials(
 
     /// Returns a probe that performs handshakes with these credentials.
     public HandshakeProbe handshakes() throws IOException {
-        var trusted =
-                caFile.isPresent()
-                        ? Tls.certificates(caFile.get())
-                        : tls ? Tls.machineCas() : List.<X509Certificate>of();
+        List<X509Certificate> trusted = List.of();
+        if (caFile.isPresent()) {
+            trusted = Tls.certificates(caFile.get());
+        } else if (tls) {
+            trusted = Tls.machineCas();
+        }
         return client.isPresent()
                 ? HandshakeProbe.as(client.get().certFile(), client.get().keyFile(), trusted)
                 : HandshakeProbe.anonymous(trusted);
@@ -116,7 +118,7 @@ public record ClientCredentials(
                 EtcdException.Kind.UNTRUSTED, "%s: TLS failed: %s".formatted(endpoint, refusal));
     }
 
-    /// @throws EtcdException of kind `UNTRUSTED` if a file cannot be used
+    /// @throws EtcdException of kind `TLS_FILES` if a file cannot be used
     SslContext context() throws EtcdException {
         try {
             var builder = Http2Tls.configure(SslContextBuilder.forClient());
@@ -131,7 +133,7 @@ public record ClientCredentials(
             return builder.build();
         } catch (IOException | OperatorException e) {
             throw new EtcdException(
-                    EtcdException.Kind.UNTRUSTED,
+                    EtcdException.Kind.TLS_FILES,
                     "cannot use the TLS files: " + GrpcFailures.reason(e),
                     e);
         }

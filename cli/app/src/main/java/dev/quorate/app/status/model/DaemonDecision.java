@@ -11,13 +11,12 @@ import java.util.stream.Stream;
 
 /// A decision of the daemon about one cluster.
 ///
-/// @param kind `healthy`, `acting`, `waiting` or `refused`
 /// @param code the error code of a refusal
 /// @param reason the exact cause of a refusal
 /// @param until when a wait ends
 /// @param others further refusals and waits that are in effect at the same time
 public record DaemonDecision(
-        String kind,
+        ReconcileStatus.Kind kind,
         Optional<StableCode> code,
         Optional<String> reason,
         String message,
@@ -44,11 +43,11 @@ public record DaemonDecision(
     }
 
     public boolean healthy() {
-        return kind.equals("healthy");
+        return kind == ReconcileStatus.Kind.HEALTHY;
     }
 
     /// Returns the kind and the reason, such as `refused QUORUM_LOST`.
     public String label() {
-        return kind + reason.map(text -> " " + text).orElse("");
+        return kind.text() + reason.map(text -> " " + text).orElse("");
     }
 }
