@@ -57,15 +57,18 @@ public abstract class ChangeCommand extends BaseCommand {
         var check = services().serverCheck(new Servers(plan.desired(), specFile()));
         check.requireFor(plan.preview(), terminal);
         check.requireLogins(plan.current(), terminal);
-        if (change.dryRun) {
+        if (plan.isRefused()) {
+            // A dry run, too, shows the changed fields and an unfinished destroy before the error.
+            PlanView.print(terminal, plan);
             plan.requireAllowed();
+        }
+        if (change.dryRun) {
             plan.requireUnblocked();
             PlanView.printDryRun(terminal, plan, output.format);
             requireComplete(plan.preview());
             return ExitCode.DONE;
         }
         PlanView.print(terminal, plan);
-        plan.requireAllowed();
         if (!plan.isNoOp()) {
             confirmation.ask();
         }

@@ -507,7 +507,8 @@ class RemedyTest {
         assertThat(shell.run("cluster", "apply", "--dry-run", "dev").err()).contains(putRight);
 
         var again = shell.run("cluster", "apply", "--dry-run", "dev", "-f", fixed.toString());
-        assertThat(again.exit()).as(again.err()).isZero();
+        // The spec is accepted now. The planner refuses, because the member has no data.
+        again.expectRefusal(6, "quorum lost");
         assertThat(again.err()).doesNotContain(putRight);
     }
 

@@ -34,6 +34,11 @@ public record ChangePlan(
         return SpecDiff.between(current, desired);
     }
 
+    /// Returns whether the planner refuses the first step.
+    public boolean isRefused() {
+        return preview.steps().isEmpty() && preview.end() instanceof Refuse;
+    }
+
     /// Checks that the change can be started.
     ///
     /// @throws OperatorException [Failure#REFUSED] if the planner refuses it
