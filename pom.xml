@@ -27,7 +27,6 @@
         <module>restore</module>
         <module>cli/app</module>
         <module>cli/daemon</module>
-        <module>cli/picocli</module>
         <module>cli</module>
         <module>src/test</module>
     </modules>
@@ -45,6 +44,7 @@
         <bouncycastle.version>1.87</bouncycastle.version>
         <commons-compress.version>1.28.0</commons-compress.version>
         <errorprone.version>2.50.0</errorprone.version>
+        <fabric8.version>8.0.0</fabric8.version>
         <google-java-format.version>2.0.0</google-java-format.version>
         <grpc.version>1.85.1</grpc.version>
         <grpc-generator.version>1.82.0</grpc-generator.version>
@@ -54,6 +54,8 @@
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <jetcd.version>0.8.7</jetcd.version>
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
+        <!-- The version that jetcd depends on. -->
+        <vertx.version>5.1.2</vertx.version>
         <jte.version>3.2.5</jte.version>
         <htmx.version>2.0.10</htmx.version>
         <jspecify.version>1.0.0</jspecify.version>
@@ -68,7 +70,7 @@
         <protoc.version>3.25.8</protoc.version>
         <quartz.version>2.5.2</quartz.version>
         <s3proxy.version>4.1.0</s3proxy.version>
-        <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+        <snakeyaml-engine.version>3.1.1</snakeyaml-engine.version>
         <slf4j.version>2.0.20</slf4j.version>
         <testcontainers.version>2.0.5</testcontainers.version>
         <jagged.version>1.0.0</jagged.version>
@@ -214,6 +216,16 @@
                 <groupId>io.etcd</groupId>
                 <artifactId>jetcd-core</artifactId>
                 <version>${jetcd.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.vertx</groupId>
+                <artifactId>vertx-core</artifactId>
+                <version>${vertx.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>info.picocli</groupId>
+                <artifactId>picocli</artifactId>
+                <version>${picocli.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.etcd</groupId>

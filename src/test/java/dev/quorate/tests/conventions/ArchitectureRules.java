@@ -77,7 +77,7 @@ final class ArchitectureRules {
     static final Map<String, List<String>> LIBRARIES =
             Map.ofEntries(
                     entry("io.grpc", List.of("manager.etcd.grpc", "manager.etcd.proto")),
-                    entry("io.netty", List.of("manager.etcd.grpc")),
+                    entry("io.netty", List.of("manager.etcd.grpc", "web")),
                     entry("io.etcd", List.of("manager.etcd.grpc")),
                     entry(
                             "com.google.protobuf",
@@ -96,6 +96,7 @@ final class ArchitectureRules {
                                     "backup.repository",
                                     "backup.foreign")),
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),
+                    entry("io.fabric8", List.of("restore.kubernetes")),
                     entry("org.apache.hc", List.of("backup.store.s3")),
                     entry("org.bouncycastle", List.of("certs", "backup.kubernetes")),
                     entry("com.github.luben.zstd", List.of("backup")),
@@ -107,7 +108,7 @@ final class ArchitectureRules {
                     entry("org.HdrHistogram", List.of("app.maintenance")),
                     entry("ch.qos.logback", List.of("daemon")),
                     entry("io.prometheus", List.of("daemon.metrics")),
-                    entry("com.sun.net.httpserver", List.of("web")),
+                    entry("io.vertx", List.of("web")),
                     entry("picocli", List.of("cli")));
 
     private ArchitectureRules() {}

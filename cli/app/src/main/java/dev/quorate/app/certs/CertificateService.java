@@ -276,7 +276,7 @@ public record CertificateService(InstantSource clock) {
                                     progress.steps());
             for (var due : planned.intent().due()) {
                 if (report.steps().stream()
-                        .noneMatch(ran -> ran.step().equals(due.step().summary()))) {
+                        .noneMatch(ran -> ran.step().summary().equals(due.step().summary()))) {
                     progress.report(
                             NoticeListener.Kind.SKIPPED,
                             "Skipped %s: the member was removed"
