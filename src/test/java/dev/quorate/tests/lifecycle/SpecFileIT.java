@@ -83,11 +83,11 @@ class SpecFileIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"plan", "apply"})
-    void rejectsUnknownFlag(String verb) throws IOException {
+    @ValueSource(strings = {"--dry-run", "--yes"})
+    void rejectsUnknownFlag(String option) throws IOException {
         var misspelled = file(ENCRYPTED + "  etcd: {flags: {snapshot-cuont: 10000}}\n");
 
-        QUORATE.run("cluster", verb, "-c", "short", "-f", misspelled)
+        QUORATE.run("cluster", "apply", option, "-c", "short", "-f", misspelled)
                 .expectRefusal(2, ":11:18: ", "did you mean snapshot-count?");
     }
 
