@@ -20,7 +20,7 @@
 
     <!-- In dependency order: each module may use the modules above it. -->
     <modules>
-        <module>src/base</module>
+        <module>certs/base</module>
         <module>certs</module>
         <module>etcd-manager</module>
         <module>backup</module>

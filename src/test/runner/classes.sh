@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Selects test classes for src/test/run. A list has one fully qualified name in each line.
 
-TEST_SOURCES=(./*/src/test/java ./cli/*/src/test/java ./src/base/src/test/java ./src/test/java)
+TEST_SOURCES=(./*/src/test/java ./cli/*/src/test/java ./certs/base/src/test/java ./src/test/java)
 
 # Reads the paths of source files, and prints those that are test classes.
 class_names() {
@@ -27,7 +27,7 @@ classes_tagged() {
 # A suite is a package of src/test/java, or the unit tests of a module.
 classes_of_suite() {
     local directory
-    for directory in "./src/test/java/dev/quorate/tests/$1" "./$1/src/test/java" "./cli/$1/src/test/java" "./src/$1/src/test/java"; do
+    for directory in "./src/test/java/dev/quorate/tests/$1" "./$1/src/test/java" "./cli/$1/src/test/java" "./certs/$1/src/test/java"; do
         if [ -d "$directory" ]; then
             find "$directory" -name '*.java' | class_names
         fi

@@ -92,17 +92,17 @@ maven_errors() {
 
 has_new_classes() {
     [ ! -e "$BUILT" ] ||
-        [ -n "$(find {./*,cli/*,src/*}/target/{classes,test-classes} -name '*.class' -newer "$BUILT" -print -quit 2>/dev/null)" ]
+        [ -n "$(find {./*,cli/*,certs/base,src/test}/target/{classes,test-classes} -name '*.class' -newer "$BUILT" -print -quit 2>/dev/null)" ]
 }
 
 discard_classes() {
-    rm -rf {./*,cli/*,src/*}/target/{classes,test-classes,maven-status} cli/target/lib/.stamp "$UNCHECKED"
+    rm -rf {./*,cli/*,certs/base,src/test}/target/{classes,test-classes,maven-status} cli/target/lib/.stamp "$UNCHECKED"
 }
 
 jar_is_current() {
     local stamp=cli/target/lib/.stamp
     [ -e "$stamp" ] && [ -e cli/target/lib/quorate.jar ] &&
-        [ -z "$(find pom.xml {./*,cli/*,src/base}/{pom.xml,src/main} -newer "$stamp" -print -quit 2>/dev/null)" ]
+        [ -z "$(find pom.xml {./*,cli/*,certs/base}/{pom.xml,src/main} -newer "$stamp" -print -quit 2>/dev/null)" ]
 }
 
 # Builds the jar unless it is current. $1 is "checked", or "quick" to leave out Error Prone.

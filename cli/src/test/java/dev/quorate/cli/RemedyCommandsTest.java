@@ -46,7 +46,7 @@ class RemedyCommandsTest {
 
     private static final List<String> MODULES =
             List.of(
-                    "src/base",
+                    "certs/base",
                     "certs",
                     "etcd-manager",
                     "backup",

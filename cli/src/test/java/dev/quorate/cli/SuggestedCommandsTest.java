@@ -53,7 +53,7 @@ class SuggestedCommandsTest {
 
     private static final List<String> MODULES =
             List.of(
-                    "src/base",
+                    "certs/base",
                     "certs",
                     "etcd-manager",
                     "backup",

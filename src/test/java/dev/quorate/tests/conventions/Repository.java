@@ -14,7 +14,7 @@ final class Repository {
     /// Maps each module's directory to a pattern for its package names after `dev.quorate`.
     static final Map<String, String> MODULES =
             Map.of(
-                    "src/base",
+                    "certs/base",
                     "(\\.io|(?=;))",
                     "certs",
                     "\\.certs",

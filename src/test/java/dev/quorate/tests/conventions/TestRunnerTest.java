@@ -73,7 +73,7 @@ class TestRunnerTest {
         write("src/test/failed-seeds", "");
         write("docs/reports/full.md", "");
         write("certs/src/test/java/dev/quorate/certs/KeyTest.java", "");
-        write("src/base/src/test/java/dev/quorate/Fixture.java", "");
+        write("certs/base/src/test/java/dev/quorate/Fixture.java", "");
         write("cli/app/src/test/java/dev/quorate/app/SweepTest.java", "@Tag(\"sampled\")");
         write(
                 "src/test/java/dev/quorate/tests/repair/JourneyIT.java",

@@ -99,11 +99,15 @@ public final class PortForward implements Tunnel {
     private static long failingContainers(JsonNode pod) {
         return pod.at("/status/containerStatuses")
                 .valueStream()
-                .mapToLong(it ->
-                        it.path("ready").asBoolean(false)
-                                ? 0
-                                : it.at("/state/running").isObject() ? 1 : 2)
+                .mapToLong(PortForward::failureRank)
                 .sum();
+    }
+
+    private static int failureRank(JsonNode container) {
+        if (container.path("ready").asBoolean(false)) {
+            return 0;
+        }
+        return container.at("/state/running").isObject() ? 1 : 2;
     }
 
     private static void forward(
