@@ -8,6 +8,7 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.catalog.VerificationRecord;
@@ -47,6 +48,7 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.Capability;
@@ -57,6 +59,7 @@ import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,8 +79,26 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Takes one backup, from selecting a member to uploading the manifest. If the process is killed,
-/// the backup is either complete or absent, and the next run cleans up.
+/// Takes one backup of a running cluster. The caller holds the backup lock.
+///
+/// 1. Require that the store belongs to this cluster, and that the encryption recipients are
+///    usable.
+/// 2. Observe the cluster, and order the members to take the snapshot from ([SourceSelector]). Read
+///    what the store has of the cluster's lineage, which is one unbroken history of revisions.
+/// 3. Require scratch space. Record the cluster and its lineage in the store, and update the
+///    escrow. A minority of the members never replaces the recorded membership.
+/// 4. Download a snapshot to a scratch file. If a member provides no intact one, try the next.
+/// 5. Upload the file while [SnapshotCheck] checks its structure, its HashKV on the members, and
+///    its place in the history. If it belongs to another lineage or contradicts the archive, record
+///    that first, and upload it again.
+/// 6. Read the upload back, and write the signed manifest. **This is the point of no return:** the
+///    backup exists from then on, even if a later step fails.
+/// 7. Record the verification in the store, and the backup and its lineage in the cluster's state.
+///    Publish the store's index.
+///
+/// The first backup after a restore can upload the restored file in place of steps 4 and 5; see
+/// [#preferring]. If the process is killed, the backup is either complete or absent, and the next
+/// run cleans up.
 public final class SnapshotBackup {
     /// Generous, because a member on a busy machine can be slow, and a late backup is better than
     /// none.
@@ -142,99 +163,36 @@ public final class SnapshotBackup {
     /// @param lock the lock of the role `BACKUP`
     /// @param store the store address, for the record of the latest backup
     public Result run(HeldLock lock, StoreAddress store) throws IOException, InterruptedException {
-        var begun = clock.instant();
-        var signer = cluster.pki().signer();
-        // An archiver keeps its store open, and the disk may have been unmounted since.
-        LatestBackup.requireFolder(cluster.state(), store);
-        repository.requireOwner(cluster.record().uid(), signer.verifyingKey());
-        var recipients = new AgeRecipients(cluster.spec().backup().recipients());
-        recipients.check();
+        Instant begun = clock.instant();
+        SigningKey signer = cluster.pki().signer();
+        requireOwnStore(store, signer);
+        AgeRecipients recipients = checkedRecipients();
+        BeforeSnapshot before = observe(store, signer);
+        ScratchDirectory scratch = scratchWithSpaceFor(before.view());
 
-        var view = cluster.observe(OBSERVE_DEADLINE);
-        var record = cluster.record();
-        var own = new OwnHistory(cluster.state(), store.identity());
-        var candidates = SourceSelector.forSnapshot(view, cluster.name(), own.watchedMember());
-        var membership = view.membership().orElseThrow();
-        var known = priorState(own, view, signer);
-        var lineage = known.lineage();
-        boolean streaming = ArchiverHeartbeat.follows(cluster.state(), lineage, clock.instant());
-        var scratch = ScratchDirectory.at(cluster.state().scratch());
-        scratch.requireSpace(databaseBytes(view) * 6 / 5);
-        var untrusted = Optional.<Unreadable>empty();
-        if (known.minority()) {
-            openForMinority(lock, record, lineage, signer);
-        } else {
-            untrusted = claim(lock, record, membership, lineage, signer);
-        }
         var warnings = new ArrayList<String>();
-        untrusted.ifPresent(object ->
-                warnings.add(
-                        "%s was not written by this cluster and has been replaced: %s"
-                                .formatted(object.object(), object.reason())));
-        if (!cluster.spec().backup().escrow().isEmpty()) {
-            lock.check();
-            var configured = store.equals(cluster.backupStore());
-            var problem =
-                    repository
-                            .escrow()
-                            .update(cluster.state(), cluster.spec(), configured, clock.instant());
-            problem.ifPresent(cause -> warnings.add("the escrow is outdated: " + cause));
-            if (problem.isPresent() && configured) {
-                Escrow.recordFailure(cluster.state(), problem.get());
-            }
-        }
-        var file = scratch.newFile();
+        recordClusterInStore(lock, before, signer).ifPresent(warnings::add);
+        updateEscrow(lock, store).ifPresent(warnings::add);
+
+        Path file = scratch.newFile();
         try {
             var download = new SnapshotDownload(cluster.spec(), cluster.etcd(), clock, listener);
+            UploadContext context = before.uploadContext(recipients, signer, lock);
+            if (installed.isPresent() && before.lineageHasNoBackup()) {
+                return storeInstalled(before.etcdVersion(), context, store, begun, warnings);
+            }
+            Stored stored = downloadAndPublish(download, file, before, context);
 
-            var context =
-                    new UploadContext(
-                            record.uid(),
-                            lineage,
-                            "%016x".formatted(membership.clusterId()),
-                            recipients,
-                            signer,
-                            lock,
-                            streaming ? Optional.of(known.archived()) : Optional.empty());
-            if (installed.isPresent() && known.earlier(lineage).isEmpty()) {
-                var version = candidates.getFirst().answered().orElseThrow().version();
-                return storeInstalled(version, context, store, begun, warnings);
-            }
-            var stored =
-                    download.to(
-                            file,
-                            candidates,
-                            snapshot -> store(snapshot, download, known, own, context));
-            var manifest = stored.manifest();
-            var assignment = stored.check().assignment();
-            var verification = recordVerification(manifest, stored.check().evidence(), signer);
-            boolean moved = !manifest.lineage().equals(lineage);
-            if ((moved || known.minority())
-                    && !repository.lineages(signer.verifyingKey()).minority(manifest.lineage())) {
-                claim(lock, record, membership, manifest.lineage(), signer);
-            }
-            if (known.resolver().isPresent() && store.equals(cluster.backupStore())) {
-                updateFindings(own, assignment, signer.verifyingKey());
-            }
-            assignment
-                    .mismatch()
-                    .ifPresent(gap -> warnings.add(HistoryFindings.Mismatch.of(gap).text()));
-            LatestBackup.write(
-                    cluster.state(),
-                    manifest,
-                    verification,
-                    Duration.between(begun, clock.instant()),
-                    store,
-                    repository.location(manifest));
+            // Past the point of no return: the backup exists.
+            Manifest manifest = stored.manifest();
+            Optional<VerificationRecord> verification =
+                    recordVerification(manifest, stored.check().evidence(), signer);
+            claimAssignedLineage(lock, before, manifest.lineage(), signer);
+            recordFindings(before, stored.assignment(), store, signer).ifPresent(warnings::add);
+            recordLatestBackup(manifest, verification, begun, store);
             warnings.addAll(download.warnings());
             recordHistory(manifest, file, signer.verifyingKey()).ifPresent(warnings::add);
-            if (ownerMayRestore() && !assignment.confirmed()) {
-                CurrentLineage.unverified(
-                        cluster.state(),
-                        known.lastRevision(),
-                        manifest.takenAt(),
-                        ClusterReconciler.USER);
-            }
+            recordIfHistoryUnconfirmed(before.prior(), stored);
             repository.index().publish(signer);
             return new Result(manifest, verification, warnings, download.corruptSource());
         } finally {
@@ -242,23 +200,180 @@ public final class SnapshotBackup {
         }
     }
 
+    private void requireOwnStore(StoreAddress store, SigningKey signer)
+            throws IOException, InterruptedException {
+        // An archiver keeps its store open, and the disk may have been unmounted since.
+        LatestBackup.requireFolder(cluster.state(), store);
+        repository.requireOwner(cluster.record().uid(), signer.verifyingKey());
+    }
+
+    private AgeRecipients checkedRecipients() throws IOException, InterruptedException {
+        var recipients = new AgeRecipients(cluster.spec().backup().recipients());
+        recipients.check();
+        return recipients;
+    }
+
+    /// The cluster and the store as they were before the snapshot.
+    ///
+    /// @param candidates the members to take the snapshot from, best first
+    /// @param streaming whether an archiver follows the lineage
+    private record BeforeSnapshot(
+            ClusterView view,
+            ClusterRecord record,
+            Membership membership,
+            OwnHistory own,
+            List<MemberView> candidates,
+            PriorState prior,
+            boolean streaming) {
+        LineageId lineage() {
+            return prior.lineage();
+        }
+
+        boolean lineageHasNoBackup() {
+            return prior.earlier(lineage()).isEmpty();
+        }
+
+        String etcdVersion() {
+            return candidates.getFirst().answered().orElseThrow().version();
+        }
+
+        UploadContext uploadContext(AgeRecipients recipients, SigningKey signer, HeldLock lock) {
+            return new UploadContext(
+                    record.uid(),
+                    lineage(),
+                    "%016x".formatted(membership.clusterId()),
+                    recipients,
+                    signer,
+                    lock,
+                    streaming ? Optional.of(prior.archived()) : Optional.empty());
+        }
+    }
+
+    private BeforeSnapshot observe(StoreAddress store, SigningKey signer)
+            throws IOException, InterruptedException {
+        ClusterView view = cluster.observe(OBSERVE_DEADLINE);
+        ClusterRecord record = cluster.record();
+        var own = new OwnHistory(cluster.state(), store.identity());
+        List<MemberView> candidates =
+                SourceSelector.forSnapshot(view, cluster.name(), own.watchedMember());
+        Membership membership = view.membership().orElseThrow();
+        PriorState prior = priorState(own, view, signer);
+        boolean streaming =
+                ArchiverHeartbeat.follows(cluster.state(), prior.lineage(), clock.instant());
+        return new BeforeSnapshot(view, record, membership, own, candidates, prior, streaming);
+    }
+
+    private ScratchDirectory scratchWithSpaceFor(ClusterView view) throws IOException {
+        var scratch = ScratchDirectory.at(cluster.state().scratch());
+        scratch.requireSpace(databaseBytes(view) * 6 / 5);
+        return scratch;
+    }
+
+    /// Returns a warning if this has replaced an untrusted object.
+    private Optional<String> recordClusterInStore(
+            HeldLock lock, BeforeSnapshot before, SigningKey signer)
+            throws IOException, InterruptedException {
+        if (before.prior().minority()) {
+            openForMinority(lock, before.record(), before.lineage(), signer);
+            return Optional.empty();
+        }
+        Optional<Unreadable> untrusted =
+                claim(lock, before.record(), before.membership(), before.lineage(), signer);
+        return untrusted.map(object ->
+                "%s was not written by this cluster and has been replaced: %s"
+                        .formatted(object.object(), object.reason()));
+    }
+
+    /// Returns a warning if the escrow stays outdated.
+    private Optional<String> updateEscrow(HeldLock lock, StoreAddress store)
+            throws IOException, InterruptedException {
+        if (cluster.spec().backup().escrow().isEmpty()) {
+            return Optional.empty();
+        }
+        lock.check();
+        boolean configured = store.equals(cluster.backupStore());
+        Optional<String> problem =
+                repository
+                        .escrow()
+                        .update(cluster.state(), cluster.spec(), configured, clock.instant());
+        if (problem.isPresent() && configured) {
+            Escrow.recordFailure(cluster.state(), problem.get());
+        }
+        return problem.map(cause -> "the escrow is outdated: " + cause);
+    }
+
+    private Stored downloadAndPublish(
+            SnapshotDownload download, Path file, BeforeSnapshot before, UploadContext context)
+            throws IOException, InterruptedException {
+        return download.to(
+                file,
+                before.candidates(),
+                snapshot -> store(snapshot, download, before.prior(), before.own(), context));
+    }
+
+    /// Names the backup's lineage in `cluster.json`, unless it is there already or is a minority's.
+    private void claimAssignedLineage(
+            HeldLock lock, BeforeSnapshot before, LineageId assigned, SigningKey signer)
+            throws IOException, InterruptedException {
+        boolean claimed = assigned.equals(before.lineage()) && !before.prior().minority();
+        if (!claimed && !repository.lineages(signer.verifyingKey()).minority(assigned)) {
+            claim(lock, before.record(), before.membership(), assigned, signer);
+        }
+    }
+
+    /// Returns a warning if the snapshot contradicts the archive.
+    private Optional<String> recordFindings(
+            BeforeSnapshot before, Assignment assignment, StoreAddress store, SigningKey signer)
+            throws IOException {
+        if (before.prior().resolver().isPresent() && store.equals(cluster.backupStore())) {
+            updateFindings(before.own(), assignment, signer.verifyingKey());
+        }
+        return assignment.mismatch().map(gap -> HistoryFindings.Mismatch.of(gap).text());
+    }
+
+    private void recordLatestBackup(
+            Manifest manifest,
+            Optional<VerificationRecord> verification,
+            Instant begun,
+            StoreAddress store)
+            throws IOException {
+        Duration took = Duration.between(begun, clock.instant());
+        LatestBackup.write(
+                cluster.state(),
+                manifest,
+                verification,
+                took,
+                store,
+                repository.location(manifest));
+    }
+
+    private void recordIfHistoryUnconfirmed(PriorState prior, Stored stored) throws IOException {
+        if (ownerMayRestore() && !stored.assignment().confirmed()) {
+            CurrentLineage.unverified(
+                    cluster.state(),
+                    prior.lastRevision(),
+                    stored.manifest().takenAt(),
+                    ClusterReconciler.USER);
+        }
+    }
+
     /// Reads the store before the snapshot, because the archive keeps advancing during it.
     private PriorState priorState(OwnHistory own, ClusterView view, SigningKey signer)
             throws IOException {
-        var trusted = signer.verifyingKey();
-        var incarnation = cluster.record().incarnation();
-        var membership = view.membership().orElseThrow();
-        var lineages = repository.lineages(trusted);
-        var lineage =
+        VerifyingKey trusted = signer.verifyingKey();
+        String incarnation = cluster.record().incarnation();
+        Membership membership = view.membership().orElseThrow();
+        Lineages lineages = repository.lineages(trusted);
+        LineageId lineage =
                 own.lineage(
                         lineages, LineageId.of(membership.clusterId(), incarnation), incarnation);
         boolean minority =
                 ownerMayRestore()
                         && new MinorityCheck(repository.clusterManifest(trusted), lineages)
                                 .isMinority(membership, lineage, incarnation);
-        var findings = archiverFindings.orElse(ArchiverFindings.NONE);
+        ArchiverFindings findings = archiverFindings.orElse(ArchiverFindings.NONE);
         boolean chainEnded = !findings.equals(ArchiverFindings.NONE);
-        var resolver = Optional.<LineageResolver>empty();
+        Optional<LineageResolver> resolver = Optional.empty();
         if (archiverFindings.isPresent()
                 || minority
                 || lineages.minority(lineage)
@@ -279,11 +394,10 @@ public final class SnapshotBackup {
             inStore = resolver.get().archivedRevision();
             catalog = resolver.get().catalog();
         } else {
-            inStore =
-                    repository.log(trusted).newest(lineage).map(LogCatalog.Entry::last).orElse(0L);
+            inStore = lastArchivedRevision(lineage, trusted);
             catalog = repository.catalog();
         }
-        var lastEnd =
+        Optional<SnapshotEnd> lastEnd =
                 SnapshotEnd.file(cluster.state())
                         .readIfValid()
                         .filter(end -> end.lineage().equals(lineage.text()));
@@ -309,7 +423,7 @@ public final class SnapshotBackup {
                 repository.lineages(trusted).manifests().stream()
                         .anyMatch(lineage -> lineage.fork().isPresent());
         if (forked || assignment.mismatch().isPresent()) {
-            var listedAt = clock.instant();
+            Instant listedAt = clock.instant();
             HistoryFindings.update(
                     own,
                     StoredHistory.read(repository, repository.log(trusted), trusted),
@@ -321,21 +435,21 @@ public final class SnapshotBackup {
     /// Returns the message for the operator if the lineage changed.
     private Optional<String> recordHistory(Manifest manifest, Path file, VerifyingKey trusted)
             throws IOException {
-        var state = cluster.state();
-        var previous =
+        StoredClusterState state = cluster.state();
+        Optional<LineageId> previous =
                 CurrentLineage.read(state)
                         .map(before -> new LineageId(before.lineage()))
                         .filter(before -> !before.equals(manifest.lineage()));
-        var branching =
+        Optional<String> branching =
                 previous.isPresent()
                         ? describeBranching(previous.get(), manifest.lineage(), trusted)
                         : Optional.<String>empty();
         Optional<LineageId> replaced = ownerMayRestore() ? previous : Optional.empty();
-        var end = Optional.<CurrentLineage.Point>empty();
-        var restored = false;
+        Optional<CurrentLineage.Point> end = Optional.empty();
+        boolean restored = false;
         if (replaced.isPresent()) {
-            var lineages = repository.lineages(trusted);
-            var before =
+            Lineages lineages = repository.lineages(trusted);
+            String before =
                     lineages.manifest(replaced.get())
                             .map(LineageManifest::token)
                             .orElse(cluster.record().incarnation());
@@ -343,16 +457,7 @@ public final class SnapshotBackup {
                     lineages.manifest(manifest.lineage())
                             .filter(now -> now.first() && now.replaces(before))
                             .isPresent();
-            long revision =
-                    Math.max(
-                            DataLossHeuristics.newest(earlier(replaced.get()), trusted)
-                                    .map(Manifest::revision)
-                                    .orElse(0L),
-                            repository
-                                    .log(trusted)
-                                    .newest(replaced.get())
-                                    .map(LogCatalog.Entry::last)
-                                    .orElse(0L));
+            long revision = lastStoredRevision(replaced.get(), trusted);
             end = Optional.of(new CurrentLineage.Point(replaced.get().text(), revision));
         }
         if (ownerMayRestore() && !manifest.suspect()) {
@@ -382,10 +487,20 @@ public final class SnapshotBackup {
                 .or(() -> branching);
     }
 
+    private long lastStoredRevision(LineageId lineage, VerifyingKey trusted) throws IOException {
+        Optional<Manifest> newest = DataLossHeuristics.newest(earlier(lineage), trusted);
+        return Math.max(
+                newest.map(Manifest::revision).orElse(0L), lastArchivedRevision(lineage, trusted));
+    }
+
+    private long lastArchivedRevision(LineageId lineage, VerifyingKey trusted) throws IOException {
+        return repository.log(trusted).newest(lineage).map(LogCatalog.Entry::last).orElse(0L);
+    }
+
     /// Describes a change of the lineage that does not mean that the cluster has lost its history.
     private Optional<String> describeBranching(LineageId from, LineageId to, VerifyingKey trusted)
             throws IOException {
-        var lineages = repository.lineages(trusted);
+        Lineages lineages = repository.lineages(trusted);
         if (lineages.minority(to)) {
             return Optional.of(
                     "a minority of the members serves data that does not continue the backups; it is backed up in lineage %s, which --latest does not use"
@@ -436,7 +551,11 @@ public final class SnapshotBackup {
         }
     }
 
-    private record Stored(Manifest manifest, SnapshotCheck check) {}
+    private record Stored(Manifest manifest, SnapshotCheck check) {
+        Assignment assignment() {
+            return check.assignment();
+        }
+    }
 
     /// Ends an upload whose check has found something that must be recorded first.
     private static final class Reassigned extends RuntimeException {}
@@ -452,7 +571,7 @@ public final class SnapshotBackup {
             throws IOException, InterruptedException {
         var result = new AtomicReference<SnapshotCheck>();
         try {
-            var manifest =
+            Manifest manifest =
                     upload(
                             snapshot,
                             own,
@@ -473,9 +592,9 @@ public final class SnapshotBackup {
                             });
             return new Stored(manifest, Objects.requireNonNull(result.get()));
         } catch (Reassigned _) {
-            var check = Objects.requireNonNull(result.get());
+            SnapshotCheck check = Objects.requireNonNull(result.get());
             context.lock().check();
-            var lineage =
+            LineageId lineage =
                     prior.resolver()
                             .orElseThrow()
                             .apply(
@@ -500,7 +619,7 @@ public final class SnapshotBackup {
             throws IOException, InterruptedException {
         SnapshotUploader.Check recording =
                 () -> {
-                    var checked = check.run();
+                    Checked checked = check.run();
                     var id = new BackupId(snapshot.takenAt(), snapshot.revision());
                     own.add(
                             RecordedState.ofSnapshot(
@@ -559,8 +678,8 @@ public final class SnapshotBackup {
             Instant begun,
             List<String> warnings)
             throws IOException, InterruptedException {
-        var source = installed.orElseThrow();
-        var report = source.report();
+        Installed source = installed.orElseThrow();
+        SnapshotReport report = source.report();
         var draft =
                 new Draft(
                         context.clusterUid(),
@@ -573,20 +692,14 @@ public final class SnapshotBackup {
                         source.started().truncatedTo(ChronoUnit.MILLIS),
                         context.recipients(),
                         () -> new Checked(report, List.of()));
-        var signer = context.signer();
+        SigningKey signer = context.signer();
         var upload = new Context(context.lock()::check, clock, listener);
-        var manifest = repository.publish(source.file(), draft, signer, upload);
+        Manifest manifest = repository.publish(source.file(), draft, signer, upload);
         var evidence =
                 new Sampled(source.members(), report.revision(), report.compactRevision(), begun);
-        var verification = recordVerification(manifest, Optional.of(evidence), signer);
-        var took = Duration.between(begun, clock.instant());
-        LatestBackup.write(
-                cluster.state(),
-                manifest,
-                verification,
-                took,
-                store,
-                repository.location(manifest));
+        Optional<VerificationRecord> verification =
+                recordVerification(manifest, Optional.of(evidence), signer);
+        recordLatestBackup(manifest, verification, begun, store);
         recordHistory(manifest, source.file(), signer.verifyingKey()).ifPresent(warnings::add);
         return new Result(manifest, verification, warnings, Optional.empty());
     }
@@ -602,8 +715,8 @@ public final class SnapshotBackup {
     private void openForMinority(
             HeldLock lock, ClusterRecord record, LineageId lineage, SigningKey signer)
             throws IOException, InterruptedException {
-        var trusted = signer.verifyingKey();
-        var real = repository.clusterManifest(trusted).orElseThrow().lineage();
+        VerifyingKey trusted = signer.verifyingKey();
+        LineageId real = repository.clusterManifest(trusted).orElseThrow().lineage();
         if (!real.clusterId().equals(lineage.clusterId())) {
             long last =
                     StoredHistory.read(repository, repository.log(trusted), trusted)
@@ -632,10 +745,10 @@ public final class SnapshotBackup {
             LineageId lineage,
             SigningKey signer)
             throws IOException, InterruptedException {
-        var now = clock.instant();
+        Instant now = clock.instant();
 
         lock.check();
-        var untrusted =
+        Optional<Unreadable> untrusted =
                 repository.claim(
                         new ClusterManifest(
                                 cluster.name(),
@@ -654,24 +767,24 @@ public final class SnapshotBackup {
                                 now),
                         signer);
         // If the owner of an external cluster replaces it later, the fork point is unknown.
-        var replaced =
+        boolean replaced =
                 ownerMayRestore()
                         && repository.lineages(signer.verifyingKey()).manifests().stream()
                                 .anyMatch(other ->
                                         other.token().equals(record.incarnation())
                                                 && !other.lineage().equals(lineage));
+        Optional<LineageOrigin> origin =
+                replaced ? Optional.empty() : LineageOrigin.parse(record.origin());
+        Instant incarnationBegan =
+                record.inPlace().map(ClusterRecord.InPlace::at).orElse(record.createdAt());
         lock.check();
         repository.openLineage(
                 new LineageManifest(
                         lineage,
                         record.incarnation(),
                         "%016x".formatted(membership.clusterId()),
-                        LineageOrigin.parse(record.origin()).filter(_ -> !replaced),
-                        ownerMayRestore()
-                                ? now
-                                : record.inPlace()
-                                        .map(ClusterRecord.InPlace::at)
-                                        .orElse(record.createdAt())),
+                        origin,
+                        ownerMayRestore() ? now : incarnationBegan),
                 signer);
         return untrusted;
     }

@@ -4,6 +4,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog.Orphan;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
@@ -57,7 +58,7 @@ public record PrunePlan(
     /// Returns the snapshots that are removed because the archive covers them.
     List<Manifest> thinned() {
         return backups.removed().stream()
-                .filter(verdict -> verdict.reason().equals(Thinning.REDUNDANT))
+                .filter(Verdict::thinned)
                 .map(verdict -> backup(verdict).manifest())
                 .toList();
     }
@@ -93,23 +94,25 @@ public record PrunePlan(
     /// Limits a large unattended prune; see [RetentionPlan#postponedFrom]. The archive has a limit
     /// of its own, because a shorter window can expire most of it but few of the thinned snapshots.
     Optional<Instant> postponedFrom() {
-        var removed = log.removed();
-        var archive =
+        return Stream.concat(backups.postponedFrom().stream(), archivePostponedFrom().stream())
+                .min(Comparator.naturalOrder());
+    }
+
+    private Optional<Instant> archivePostponedFrom() {
+        List<LogCatalog.Entry> removed = log.removed();
+        int kept = log.lineages().stream().mapToInt(SegmentRetentionPlan.OfLineage::kept).sum();
+        if (removed.size() <= kept) {
+            return Optional.empty();
+        }
+        Instant oldest =
                 removed.stream()
                         .map(entry -> entry.segment().notAfter())
                         .min(Comparator.naturalOrder())
-                        .filter(_ ->
-                                removed.size()
-                                        > log.lineages().stream()
-                                                .mapToInt(SegmentRetentionPlan.OfLineage::kept)
-                                                .sum())
-                        .flatMap(oldest ->
-                                catalogEntries.keySet().stream()
-                                        .filter(RetentionCandidate::verified)
-                                        .map(at -> at.id().takenAt())
-                                        .filter(oldest.plus(RetentionPlan.AT_ONCE)::isBefore)
-                                        .min(Comparator.naturalOrder()));
-        return Stream.concat(backups.postponedFrom().stream(), archive.stream())
+                        .orElseThrow();
+        return catalogEntries.keySet().stream()
+                .filter(RetentionCandidate::verified)
+                .map(backup -> backup.id().takenAt())
+                .filter(oldest.plus(RetentionPlan.AT_ONCE)::isBefore)
                 .min(Comparator.naturalOrder());
     }
 

@@ -21,6 +21,7 @@ import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
@@ -43,15 +44,36 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Plans and performs the removal of expired backups and segments.
 ///
-/// Removed revisions are recorded as a gap before they are deleted. The backup that supersedes them
-/// is rechecked in the store throughout, because listings can be stale and an earlier run may have
-/// been interrupted.
+/// [#plan] changes nothing:
+///
+/// 1. Read the main branch of the history. Refuse if the history has forked and no branch, or
+///    another manager's branch, is chosen.
+/// 2. Let [RetentionPolicy] select the expired backups among those that the cluster has signed, and
+///    [SegmentRetentionPlan] the expired segments. If [Thinning] is enabled, add the snapshots that
+///    an earlier snapshot and the archive can replace. Add incomplete uploads older than a day.
+/// 3. Check independently of those rules that no revision within the recovery window is lost.
+///
+/// [#execute] then performs the plan:
+///
+/// 4. Require that the newest retained verified backup of each lineage is still in the store.
+/// 5. Read back the objects that replace each thinned snapshot, and replay them if they can be
+///    decrypted. If that fails, the snapshot stays.
+/// 6. Record the revisions to be removed as a gap, and the backups as pruned. **This is the point
+///    of no return:** their absence is no longer reported as a loss.
+/// 7. Delete the backups and then the segments, oldest first, and last the incomplete uploads.
+///
+/// The check of step 4 is repeated throughout step 7, because listings can be stale and an earlier
+/// run may have been interrupted. The next run plans again, and removes the rest.
+///
+/// [#executeConfirmed] removes no more than an operator has confirmed. [#run] needs no operator,
+/// and therefore performs only the oldest part of a large plan.
 public final class Pruner {
     /// Longer than any upload that is still making progress.
     private static final Duration ORPHAN_AGE_MIN = Duration.ofHours(24);
@@ -120,46 +142,47 @@ public final class Pruner {
 
     /// @param cutoff the cutoff; backups and changes from this time on are retained for now
     private PrunePlan plan(Instant cutoff) throws IOException {
-        var now = clock.instant();
-        var history = mainHistory();
-        var catalog = history.backups();
-        var segments = history.log();
-        var own =
-                catalog.backups().stream()
-                        .filter(backup -> backup.signatureStatus().isSignedBy(key.verifyingKey()))
-                        .collect(
-                                Collectors.toMap(
-                                        backup -> candidate(backup, catalog), Function.identity()));
-        var backupPlan = policy.plan(own.keySet(), now).upTo(cutoff);
-        var start = policy.windowStart(own.keySet(), now);
-        var logPlan =
-                SegmentRetentionPlan.of(
-                        policy,
-                        own.keySet(),
-                        segments,
-                        start.isBefore(cutoff) ? start : cutoff,
-                        now);
+        Instant now = clock.instant();
+        StoredHistory history = mainHistory();
+        Catalog catalog = history.backups();
+        LogCatalog segments = history.log();
+        Map<RetentionCandidate, Backup> own = ownBackups(catalog);
+
+        RetentionPlan backupPlan = policy.plan(own.keySet(), now).upTo(cutoff);
+        SegmentRetentionPlan logPlan = planSegments(own.keySet(), segments, cutoff, now);
         if (scratch.isPresent()) {
-            backupPlan =
-                    new Thinning(
-                                    own,
-                                    segments.without(logPlan.removed()).runs(),
-                                    history.evidence())
-                            .apply(backupPlan, policy.thinnable(backupPlan, cutoff, now));
+            LogCatalog retained = segments.without(logPlan.removed());
+            var thinning = new Thinning(own, retained.runs(), history.evidence());
+            backupPlan = thinning.apply(backupPlan, policy.thinnable(backupPlan, cutoff, now));
         }
-        var plan =
-                new PrunePlan(
-                        backupPlan,
-                        own,
-                        logPlan,
-                        catalog.orphans().stream()
-                                .filter(orphan ->
-                                        orphan.modified().isBefore(now.minus(ORPHAN_AGE_MIN)))
-                                .toList(),
-                        RecoveryWindow.of(catalog, segments, key.verifyingKey()),
-                        after(catalog, segments, own, backupPlan, logPlan));
+        List<Catalog.Orphan> orphans = oldOrphans(catalog, now);
+
+        RecoveryWindow before = RecoveryWindow.of(catalog, segments, key.verifyingKey());
+        RecoveryWindow after = after(catalog, segments, own, backupPlan, logPlan);
+        var plan = new PrunePlan(backupPlan, own, logPlan, orphans, before, after);
         requireWindow(plan, now);
         return plan;
+    }
+
+    private Map<RetentionCandidate, Backup> ownBackups(Catalog catalog) {
+        return catalog.backups().stream()
+                .filter(backup -> backup.signatureStatus().isSignedBy(key.verifyingKey()))
+                .collect(
+                        Collectors.toMap(
+                                backup -> candidate(backup, catalog), Function.identity()));
+    }
+
+    private SegmentRetentionPlan planSegments(
+            Set<RetentionCandidate> own, LogCatalog segments, Instant cutoff, Instant now) {
+        Instant windowStart = policy.windowStart(own, now);
+        Instant retainFrom = windowStart.isBefore(cutoff) ? windowStart : cutoff;
+        return SegmentRetentionPlan.of(policy, own, segments, retainFrom, now);
+    }
+
+    private static List<Catalog.Orphan> oldOrphans(Catalog catalog, Instant now) {
+        return catalog.orphans().stream()
+                .filter(orphan -> orphan.modified().isBefore(now.minus(ORPHAN_AGE_MIN)))
+                .toList();
     }
 
     /// Returns the history that retention applies to. The objects of other branches stay, and never
@@ -170,7 +193,7 @@ public final class Pruner {
         var stored = StoredHistory.read(backups, log, key.verifyingKey());
         stored.requireKnownLineages("cannot prune");
         var branches = Branches.of(stored);
-        var ownLineage = Optional.<LineageId>empty();
+        Optional<LineageId> ownLineage = Optional.empty();
         if (state.isPresent()) {
             ownLineage =
                     CurrentLineage.read(state.get()).map(last -> new LineageId(last.lineage()));
@@ -193,17 +216,18 @@ public final class Pruner {
     }
 
     private static RetentionCandidate candidate(Backup backup, Catalog catalog) {
+        return new RetentionCandidate(
+                backup.id(), backup.lineage(), verificationState(backup, catalog), backup.held());
+    }
+
+    private static VerificationState verificationState(Backup backup, Catalog catalog) {
         if (backup.lineage().imported()) {
-            return new RetentionCandidate(
-                    backup.id(), backup.lineage(), VerificationState.IMPORTED, backup.held());
+            return VerificationState.IMPORTED;
         }
-        var state =
-                !backup.level().verified() || catalog.hasUnreadCorruption(backup)
-                        ? VerificationState.UNVERIFIED
-                        : backup.manifest().suspect()
-                                ? VerificationState.SUSPECT
-                                : VerificationState.VERIFIED;
-        return new RetentionCandidate(backup.id(), backup.lineage(), state, backup.held());
+        if (!backup.level().verified() || catalog.hasUnreadCorruption(backup)) {
+            return VerificationState.UNVERIFIED;
+        }
+        return backup.manifest().suspect() ? VerificationState.SUSPECT : VerificationState.VERIFIED;
     }
 
     private RecoveryWindow after(
@@ -212,9 +236,9 @@ public final class Pruner {
             Map<RetentionCandidate, Backup> own,
             RetentionPlan plan,
             SegmentRetentionPlan logPlan) {
-        var left = catalog;
+        Catalog left = catalog;
         for (var verdict : plan.removed()) {
-            var backup = own.get(verdict.backup());
+            Backup backup = own.get(verdict.backup());
             if (backup != null) {
                 left = left.without(backup);
             }
@@ -224,9 +248,9 @@ public final class Pruner {
 
     /// Checks independently of the retention rules that the recovery window stays intact.
     private void requireWindow(PrunePlan plan, Instant now) {
-        var lost = plan.lostWithinWindow(policy, now);
+        List<MissingRange> lost = plan.lostWithinWindow(policy, now);
         if (!lost.isEmpty()) {
-            var first = lost.getFirst();
+            MissingRange first = lost.getFirst();
             throw ErrorCode.UNSAFE.error(
                     "cannot prune: revisions %d to %d of lineage %s are in the %s recovery window and would be lost"
                             .formatted(
@@ -245,7 +269,7 @@ public final class Pruner {
     /// @throws OperatorException [Failure#REFUSED] if the new plan would remove more
     public Result executeConfirmed(PrunePlan confirmed, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
-        var plan = plan();
+        PrunePlan plan = plan();
         if (!plan.isSubsetOf(confirmed)) {
             throw ErrorCode.CONFLICT
                     .error(
@@ -273,33 +297,49 @@ public final class Pruner {
         // Check before recording the gaps: once revisions are recorded as removed, their loss is no
         // longer reported.
         removal.requireRetained();
-        var corrupt = verifyReplacements(plan, before);
-        var expired = plan.expired().stream().filter(at -> !corrupt.containsKey(at)).toList();
-        recordGaps(plan, before);
-        if (!expired.isEmpty()) {
-            before.pass();
-            backups.recordPruned(expired, plan.catalogEntries().values(), key);
+        Map<Manifest, String> corrupt = verifyReplacements(plan, before);
+        List<Manifest> expired =
+                plan.expired().stream().filter(backup -> !corrupt.containsKey(backup)).toList();
+
+        recordGaps(plan, before); // The point of no return.
+        recordPruned(expired, plan, before);
+        List<Manifest> removed = removal.remove(expired);
+        List<LogCatalog.Entry> segments = removal.remove(log, plan.log().removed());
+        long orphanBytes = deleteOrphans(plan, before);
+
+        long bytes = storedBytes(removed, segments) + orphanBytes;
+        List<String> problems = corrupt.values().stream().distinct().sorted().toList();
+        return new Result(
+                removed, segments.size(), plan.orphans().size(), bytes, waiting, problems);
+    }
+
+    private void recordPruned(List<Manifest> expired, PrunePlan plan, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
+        if (expired.isEmpty()) {
+            return;
         }
-        if (state.isPresent() && !expired.isEmpty()) {
+        before.pass();
+        backups.recordPruned(expired, plan.catalogEntries().values(), key);
+        if (state.isPresent()) {
             StoreInventory.pruning(state.get(), expired);
         }
-        var removed = removal.remove(expired);
-        var segments = removal.remove(log, plan.log().removed());
+    }
+
+    /// Returns the number of bytes that were deleted.
+    private long deleteOrphans(PrunePlan plan, SnapshotUploader.Gate before)
+            throws IOException, InterruptedException {
         long orphanBytes = 0;
         for (var orphan : plan.orphans()) {
             before.pass();
             orphanBytes +=
                     backups.deleteOrphans(List.of(orphan), clock.instant().minus(ORPHAN_AGE_MIN));
         }
-        return new Result(
-                removed,
-                segments.size(),
-                plan.orphans().size(),
-                removed.stream().mapToLong(manifest -> manifest.stored().bytes()).sum()
-                        + segments.stream().mapToLong(entry -> entry.segment().objectBytes()).sum()
-                        + orphanBytes,
-                waiting,
-                corrupt.values().stream().distinct().sorted().toList());
+        return orphanBytes;
+    }
+
+    private static long storedBytes(List<Manifest> snapshots, List<LogCatalog.Entry> segments) {
+        return snapshots.stream().mapToLong(manifest -> manifest.stored().bytes()).sum()
+                + segments.stream().mapToLong(entry -> entry.segment().objectBytes()).sum();
     }
 
     /// Reads back and replays the snapshot and the segments that replace each thinned snapshot.
@@ -308,25 +348,25 @@ public final class Pruner {
     private Map<Manifest, String> verifyReplacements(PrunePlan plan, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
         var corrupt = new HashMap<Manifest, String>();
-        var thinned = plan.thinned();
+        List<Manifest> thinned = plan.thinned();
         if (thinned.isEmpty()) {
             return corrupt;
         }
         var directory = ScratchDirectory.at(scratch.orElseThrow());
-        var catalog = mainHistory().log();
-        var runs = catalog.runs();
+        LogCatalog catalog = mainHistory().log();
+        List<LogCatalog.Run> runs = catalog.runs();
         var intact = new HashSet<LogCatalog.Entry>();
         var byBase = new HashMap<Manifest, List<Manifest>>();
-        for (var snapshot : thinned) {
+        for (Manifest snapshot : thinned) {
             before.pass();
-            var base = plan.retainedBefore(snapshot);
-            var segments = Thinning.segments(base, snapshot, runs);
+            Manifest base = plan.retainedBefore(snapshot);
+            Optional<List<LogCatalog.Entry>> segments = Thinning.segments(base, snapshot, runs);
             if (segments.isEmpty()) {
                 corrupt.put(
                         snapshot, "segments before backup %s are missing".formatted(snapshot.id()));
             }
             for (var entry : segments.orElse(List.of())) {
-                var problem =
+                Optional<String> problem =
                         intact.contains(entry)
                                 ? Optional.<String>empty()
                                 : problemOf(entry, directory);
@@ -341,7 +381,7 @@ public final class Pruner {
             }
         }
         for (var group : byBase.entrySet()) {
-            var base = group.getKey();
+            Manifest base = group.getKey();
             if (!backups.decryptable(base)) {
                 // Without an identity, the matching digests take the place of the replay.
                 before.pass();
@@ -400,8 +440,8 @@ public final class Pruner {
         var order =
                 Comparator.comparingLong(Manifest::revision)
                         .thenComparingLong(Manifest::compactRevision);
-        var problem = Optional.<String>empty();
-        for (var snapshot : snapshots.stream().sorted(order).toList()) {
+        Optional<String> problem = Optional.empty();
+        for (Manifest snapshot : snapshots.stream().sorted(order).toList()) {
             if (problem.isEmpty()) {
                 before.pass();
                 problem = replay.advanceTo(snapshot);
@@ -421,7 +461,7 @@ public final class Pruner {
             lineage.removed()
                     .forEach(entry -> last.merge(lineage.lineage(), entry.last(), Math::max));
         }
-        var archived =
+        Set<LineageId> archived =
                 plan.log().lineages().stream()
                         .map(SegmentRetentionPlan.OfLineage::lineage)
                         .collect(Collectors.toSet());
@@ -456,15 +496,15 @@ public final class Pruner {
     /// Prunes on a schedule. If the plan is large enough to need confirmation, only its oldest part
     /// is performed.
     public Result run(SnapshotUploader.Gate before) throws IOException, InterruptedException {
-        var plan = plan();
+        PrunePlan plan = plan();
         if (plan.nothingToDo()) {
             return Result.NOTHING;
         }
-        var waitingFrom = plan.postponedFrom();
+        Optional<Instant> waitingFrom = plan.postponedFrom();
         if (waitingFrom.isEmpty()) {
             return execute(plan, before);
         }
-        var beginning = plan(waitingFrom.get());
+        PrunePlan beginning = plan(waitingFrom.get());
         int waiting = plan.backups().removed().size() - beginning.backups().removed().size();
         int segments = plan.log().removed().size() - beginning.log().removed().size();
         return execute(beginning, waiting > 0 ? waiting : segments, before);

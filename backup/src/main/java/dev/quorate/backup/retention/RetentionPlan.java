@@ -22,7 +22,31 @@ public record RetentionPlan(List<Verdict> verdicts) {
     /// The decision for one backup.
     ///
     /// @param reason a short explanation for the operator
-    public record Verdict(RetentionCandidate backup, boolean kept, String reason) {}
+    public record Verdict(RetentionCandidate backup, Disposition disposition, String reason) {
+        public boolean kept() {
+            return switch (disposition) {
+                case RETAINED, WITHIN_WINDOW -> true;
+                case EXPIRED, THINNED -> false;
+            };
+        }
+
+        boolean thinned() {
+            return disposition == Disposition.THINNED;
+        }
+    }
+
+    /// What a prune does with a backup.
+    public enum Disposition {
+        /// The backup stays.
+        RETAINED,
+        /// The backup stays because of the recovery window, unless [Thinning] finds it redundant.
+        WITHIN_WINDOW,
+        /// The backup is removed, because no rule retains it.
+        EXPIRED,
+        /// The backup is removed, because an earlier snapshot and the archive restore the same
+        /// data.
+        THINNED
+    }
 
     public List<Verdict> kept() {
         return verdicts.stream().filter(Verdict::kept).toList();
@@ -55,7 +79,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
     private Optional<Instant> limit(boolean thinned) {
         var times =
                 removed().stream()
-                        .filter(verdict -> verdict.reason().equals(Thinning.REDUNDANT) == thinned)
+                        .filter(verdict -> verdict.thinned() == thinned)
                         .map(verdict -> verdict.backup().id().takenAt())
                         .toList();
         return times.stream()
@@ -73,7 +97,7 @@ public record RetentionPlan(List<Verdict> verdicts) {
                                         ? verdict
                                         : new Verdict(
                                                 verdict.backup(),
-                                                true,
+                                                Disposition.RETAINED,
                                                 "expired, left for a later run"))
                         .toList());
     }

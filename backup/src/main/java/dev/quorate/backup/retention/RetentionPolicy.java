@@ -3,6 +3,7 @@ package dev.quorate.backup.retention;
 import dev.quorate.Text;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
+import dev.quorate.backup.retention.RetentionPlan.Disposition;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
 
 import java.time.DayOfWeek;
@@ -74,7 +75,7 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
                         .collect(Collectors.toSet());
         var days = newestOfEach(newestFirst, Integer.MAX_VALUE, RetentionPolicy::day);
         return plan.kept().stream()
-                .filter(verdict -> verdict.reason().equals(withinWindow()))
+                .filter(verdict -> verdict.disposition() == Disposition.WITHIN_WINDOW)
                 .map(Verdict::backup)
                 .filter(candidate -> candidate.id().takenAt().isBefore(cutoff))
                 .filter(candidate ->
@@ -82,10 +83,6 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
                                 && !recent.contains(hour(candidate))
                                 && !days.contains(candidate))
                 .collect(Collectors.toSet());
-    }
-
-    private String withinWindow() {
-        return "within the %s window".formatted(Text.age(window));
     }
 
     private static Instant hour(RetentionCandidate candidate) {
@@ -220,60 +217,70 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
     ///   but supersedes no other backup.
     private Verdict verdict(
             RetentionCandidate candidate, Selection chosen, Selection ifAllVerified, Instant now) {
-        var why = reasonToKeep(candidate, chosen, now);
-        if (why.isEmpty() && candidate.state() == VerificationState.UNVERIFIED) {
-            why =
-                    reasonToKeep(candidate.asIfVerified(), ifAllVerified, now)
-                            .map(reason -> "failed verification, but " + reason);
+        Optional<Verdict> kept = verdictToKeep(candidate, chosen, now);
+        if (kept.isEmpty() && candidate.state() == VerificationState.UNVERIFIED) {
+            kept =
+                    verdictToKeep(candidate.asIfVerified(), ifAllVerified, now)
+                            .flatMap(ifVerified ->
+                                    retained(
+                                            candidate,
+                                            "failed verification, but " + ifVerified.reason()));
         }
-        return why.isPresent()
-                ? new Verdict(candidate, true, why.get())
-                : new Verdict(candidate, false, reasonToRemove(candidate));
+        return kept.orElseGet(
+                () -> new Verdict(candidate, Disposition.EXPIRED, reasonToRemove(candidate)));
     }
 
-    private Optional<String> reasonToKeep(
+    private static Optional<Verdict> retained(RetentionCandidate candidate, String reason) {
+        return Optional.of(new Verdict(candidate, Disposition.RETAINED, reason));
+    }
+
+    private Optional<Verdict> verdictToKeep(
             RetentionCandidate candidate, Selection chosen, Instant now) {
         var all = chosen.all();
         var anchor = anchor(candidate.lineage(), all);
         if (candidate.held()) {
-            return Optional.of("held");
+            return retained(candidate, "held");
         }
         if (candidate.state() == VerificationState.IMPORTED) {
             return chosen.newest().isEmpty()
-                    ? Optional.of("imported, and the cluster has no verified backup")
+                    ? retained(candidate, "imported, and the cluster has no verified backup")
                     : Optional.empty();
         }
         if (anchor.isEmpty()) {
-            return Optional.of("its lineage has no verified backup");
+            return retained(candidate, "its lineage has no verified backup");
         }
         if (anchor.get().equals(candidate)) {
-            return Optional.of("newest verified backup of its lineage");
+            return retained(candidate, "newest verified backup of its lineage");
         }
         if (BY_REVISION.compare(candidate, anchor.get()) > 0) {
-            return Optional.of("its lineage has no newer verified backup");
+            return retained(candidate, "its lineage has no newer verified backup");
         }
         if (frozen(candidate.lineage(), all)) {
-            return Optional.of("pruning suspended: the newest backup of its lineage is suspect");
+            return retained(
+                    candidate, "pruning suspended: the newest backup of its lineage is suspect");
         }
         if (candidate.verified() && chosen.newest().contains(candidate)) {
-            return Optional.of("among the newest %d verified".formatted(keep));
+            return retained(candidate, "among the newest %d verified".formatted(keep));
         }
         if (candidate.id().takenAt().isAfter(now)) {
-            return Optional.of("timestamp is in the future; a clock was wrong");
+            return retained(candidate, "timestamp is in the future; a clock was wrong");
         }
         if (young(candidate, all, chosen.windowStart(), now)) {
-            return Optional.of(withinWindow());
+            String reason = "within the %s window".formatted(Text.age(window));
+            return Optional.of(new Verdict(candidate, Disposition.WITHIN_WINDOW, reason));
         }
         if (chosen.before().equals(Optional.of(candidate))
                 || windowBase(candidate.lineage(), all, chosen.windowStart(), now)
                         .equals(Optional.of(candidate))) {
-            return Optional.of("base of the %s window".formatted(Text.age(window)));
+            return retained(candidate, "base of the %s window".formatted(Text.age(window)));
         }
         if (chosen.daily().contains(candidate)) {
-            return Optional.of("daily backup (last %s)".formatted(Text.count(daily, "day")));
+            return retained(
+                    candidate, "daily backup (last %s)".formatted(Text.count(daily, "day")));
         }
         return chosen.weekly().contains(candidate)
-                ? Optional.of("weekly backup (last %s)".formatted(Text.count(weekly, "week")))
+                ? retained(
+                        candidate, "weekly backup (last %s)".formatted(Text.count(weekly, "week")))
                 : Optional.empty();
     }
 

@@ -7,6 +7,7 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ArchiveEvidence;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.backup.retention.RetentionPlan.Disposition;
 import dev.quorate.backup.retention.RetentionPlan.Verdict;
 
 import java.util.Comparator;
@@ -23,7 +24,7 @@ import java.util.Set;
 /// @param backups the catalog entries of the candidates
 /// @param runs the contiguous parts of the archive
 record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs, ArchiveEvidence evidence) {
-    static final String REDUNDANT = "restorable from an earlier snapshot and the archive";
+    private static final String REDUNDANT = "restorable from an earlier snapshot and the archive";
 
     /// @param optional the retained backups that no rule but the window needs
     RetentionPlan apply(RetentionPlan plan, Set<RetentionCandidate> optional) {
@@ -45,12 +46,11 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs, Archive
                         from.isEmpty()
                                 ? Optional.of("first snapshot of its lineage")
                                 : whyNeeded(from.get(), snapshot);
-                changed.put(
-                        candidate,
-                        new Verdict(candidate, needed.isPresent(), needed.orElse(REDUNDANT)));
                 if (needed.isEmpty()) {
+                    changed.put(candidate, new Verdict(candidate, Disposition.THINNED, REDUNDANT));
                     continue;
                 }
+                changed.put(candidate, new Verdict(candidate, Disposition.RETAINED, needed.get()));
             }
             base = Optional.of(snapshot);
         }

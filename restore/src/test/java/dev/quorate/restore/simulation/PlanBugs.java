@@ -28,7 +28,9 @@ final class PlanBugs {
                                 .map(verdict ->
                                         new Verdict(
                                                 verdict.backup(),
-                                                verdict.kept() && !which.test(verdict.backup()),
+                                                verdict.kept() && which.test(verdict.backup())
+                                                        ? RetentionPlan.Disposition.EXPIRED
+                                                        : verdict.disposition(),
                                                 verdict.reason()))
                                 .toList()),
                 plan.catalogEntries(),
