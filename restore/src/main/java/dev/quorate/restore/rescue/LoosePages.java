@@ -126,10 +126,14 @@ final class LoosePages {
         if (previous != null && previous.main() == main && previous.sub() + 1 == sub) {
             return;
         }
-        long first =
-                previous == null
-                        ? Math.max(2, KeyRecord.main(from))
-                        : Math.min(previous.main() + (previous.sub() == 0 ? 1 : 0), main);
+        long first;
+        if (previous == null) {
+            first = Math.max(2, KeyRecord.main(from));
+        } else if (previous.sub() == 0) {
+            first = Math.min(previous.main() + 1, main);
+        } else {
+            first = Math.min(previous.main(), main);
+        }
         long last = sub == 0 ? main - 1 : main;
         if (first > last) {
             return;

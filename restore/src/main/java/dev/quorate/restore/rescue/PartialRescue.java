@@ -128,12 +128,14 @@ record PartialRescue(Rescue rescue) {
                     "Neither the database nor the log has all changes since the last compaction.");
         }
         boolean complete = rescue.reachesEnd(last) && rescue.highestRevision() <= replay.revision();
-        var verdict =
-                !notes.isEmpty()
-                        ? Verdict.UNPROVEN
-                        : complete && salvage.lost().isEmpty() && lost.names().keyCount() == 0
-                                ? Verdict.DOUBTFUL
-                                : Verdict.PARTIAL;
+        Verdict verdict;
+        if (!notes.isEmpty()) {
+            verdict = Verdict.UNPROVEN;
+        } else if (complete && salvage.lost().isEmpty() && lost.names().keyCount() == 0) {
+            verdict = Verdict.DOUBTFUL;
+        } else {
+            verdict = Verdict.PARTIAL;
+        }
         if (rescue.log.restored() && rescue.highestRevision() == 0) {
             notes.add(
                     "The cluster was restored from a snapshot, and all keys from that snapshot are"

@@ -107,8 +107,13 @@ final class Placeholders implements AutoCloseable {
         long key = record.key().hash(0);
         long wanted = expected.get(key, Long.MAX_VALUE);
         if (record.main() >= wanted) {
-            revisions.put(
-                    key, record.tombstone() ? 0 : certain || wanted > 0 ? record.main() : DOUBTFUL);
+            if (record.tombstone()) {
+                revisions.put(key, 0);
+            } else if (certain || wanted > 0) {
+                revisions.put(key, record.main());
+            } else {
+                revisions.put(key, DOUBTFUL);
+            }
         }
         attach(key, record.lease());
     }
@@ -237,12 +242,14 @@ final class Placeholders implements AutoCloseable {
         long lease = request.puts().isEmpty() ? 0 : request.puts().getFirst().lease();
         var other = new Placeholder(key, before, version ? number + 1 : 1, lease);
         var match = new Placeholder(key, version ? before : number, version ? number : 1, 0);
-        var guess =
-                number > 0
-                        ? new Guess(key, match, number == before ? null : other)
-                        : current(key) == DOUBTFUL
-                                ? new Guess(key, new Placeholder(key, before, 0, 0), null)
-                                : new Guess(key, null, other);
+        Guess guess;
+        if (number > 0) {
+            guess = new Guess(key, match, number == before ? null : other);
+        } else if (current(key) == DOUBTFUL) {
+            guess = new Guess(key, new Placeholder(key, before, 0, 0), null);
+        } else {
+            guess = new Guess(key, null, other);
+        }
         if (succeeded) {
             add(guess.succeeds());
         } else if (guess.succeeds() != null && guess.succeeds().version() == 0) {

@@ -28,18 +28,33 @@ import java.lang.foreign.Arena;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Writes a verified snapshot file from the data directories of one cluster.
+/// Writes a verified snapshot file from the data directories of one cluster's stopped members, even
+/// if etcd cannot start on them.
 ///
-/// A rescue chooses a base, lets [ScratchEtcd] replay the log on it, and accepts the result if
-/// [ReplayCheck] agrees. It tries these bases in order:
+/// A rescue chooses a base, lets a real etcd replay the Raft log on it ([ScratchEtcd]), and
+/// compares the result with the records on the surviving database pages ([ReplayCheck]).
 ///
-/// 1. a whole tree of any member, or an empty database if the log begins with the cluster
-///    ([ExactRescue]);
-/// 2. the surviving records up to a point that the log reaches back to ([PartialRescue]).
+/// 1. Merge the readable log entries of all members, and collect the trees of their databases. A
+///    [Tree] is what has survived of one commit.
+/// 2. Try the bases that lose no key ([ExactRescue]): each recent whole tree, beginning with the
+///    one that the log continues furthest, and then an empty database if the log begins with the
+///    cluster. The first replay that passes the comparison is the result.
+/// 3. Otherwise, build a base from the surviving records up to an anchor, which is a log entry with
+///    a known revision ([PartialRescue]). If the replay differs, try a later anchor. The last
+///    replay is the result even if it differs. Doubtful keys are included only on request.
+/// 4. Write the file, verify its structure, and report a [Verdict] with the known losses. Data with
+///    a CORRUPT alarm is always [Verdict#UNPROVEN].
+///
+/// A replay ends at a gap in the log. It includes entries that are not marked as committed, because
+/// clients may have seen an acknowledgment.
+///
+/// **There is no point of no return.** The directories are only read, and the rescue writes only
+/// temporary files and the snapshot file. Restoring that file is a separate procedure.
 public final class Rescue {
 
     /// Finds or installs etcd. A rescue without requests to replay does not need it.
@@ -89,8 +104,11 @@ public final class Rescue {
             throws IOException, InterruptedException {
         try (var arena = Arena.ofConfined()) {
             var rescue = new Rescue(directories, options, file, arena);
-            var whole = new ExactRescue(rescue).run();
-            return whole.isPresent() ? whole.get() : new PartialRescue(rescue).run();
+            Optional<RescueResult> exact = new ExactRescue(rescue).run();
+            if (exact.isPresent()) {
+                return exact.get();
+            }
+            return new PartialRescue(rescue).run();
         } catch (SnapshotException damaged) {
             throw invalid(damaged.finding());
         } catch (InternalError fault) {
@@ -101,13 +119,13 @@ public final class Rescue {
     /// Returns the damage in the files, and any that only their comparison with the log shows.
     public static List<Damage> diagnose(DataDirectory directory) throws IOException {
         var damage = new ArrayList<>(directory.damage());
-        var log = directory.log();
-        var tree = directory.trees().stream().filter(Tree::referenced).findFirst();
+        RaftLog log = directory.log();
+        Optional<Tree> tree = directory.trees().stream().filter(Tree::referenced).findFirst();
         try (var arena = Arena.ofConfined()) {
             Anchors.Source anchors = () -> new Anchors(log, directory.databases(), arena);
             if (tree.isPresent() && Candidate.of(tree.get(), log).reusesRevisions(anchors)) {
                 var text = "The database has lost keys, and etcd has since reused their revisions.";
-                var path = directory.path().toString();
+                String path = directory.path().toString();
                 damage.add(new Damage(path, Damage.Kind.DATABASE_PAGES, text, List.of()));
             }
         }
@@ -135,17 +153,18 @@ public final class Rescue {
         return anchors;
     }
 
+    /// Returns the last usable entry that follows this index without a gap, or else the index.
     long reach(long index) {
         return Math.max(index, Math.min(log.reach(index), options.lastIndex()));
     }
 
     /// The log cannot continue a database that has applied another entry at its index.
     long reach(Tree tree) {
-        return log.find(tree.index())
-                        .filter(at -> tree.term() > 0 && at.term() != tree.term())
-                        .isPresent()
-                ? tree.index()
-                : reach(tree.index());
+        boolean diverged =
+                log.find(tree.index())
+                        .filter(entry -> tree.term() > 0 && entry.term() != tree.term())
+                        .isPresent();
+        return diverged ? tree.index() : reach(tree.index());
     }
 
     /// Returns the last entry that any database has applied.
@@ -153,6 +172,7 @@ public final class Rescue {
         return trees.stream().filter(Tree::referenced).mapToLong(Tree::index).max().orElse(0);
     }
 
+    /// Returns whether a replay up to this entry leaves out no usable write.
     boolean reachesEnd(long last) {
         return log.complete()
                 && last == Math.min(log.lastIndex(), Math.max(options.lastIndex(), applied()))
@@ -196,6 +216,27 @@ public final class Rescue {
                                             "readable requests follow")));
         }
         var notes = new ArrayList<>(remarks);
+        notes.addAll(caveats(uncommitted));
+        return new RescueResult(
+                declaredCorrupt ? Verdict.UNPROVEN : verdict,
+                report.revision(),
+                report.keys(),
+                Integer.toUnsignedLong(report.hashKv()),
+                "%s, and %s"
+                        .formatted(
+                                source,
+                                Text.count(requests(first, last).count(), "replayed request")),
+                uncommitted,
+                unused,
+                lost,
+                doubtful,
+                notes,
+                remarks);
+    }
+
+    /// Returns the limits of a result that do not come from damage.
+    private List<String> caveats(long uncommitted) throws IOException {
+        var notes = new ArrayList<String>();
         if (uncommitted > 0) {
             notes.add(
                     "%s not marked as committed, and %s included: clients may have seen an acknowledgment."
@@ -212,20 +253,6 @@ public final class Rescue {
         notes.add("Stored keys and values have no checksum, so flipped bits in them go unnoticed.");
         notes.add(
                 "Writes that vanished from the end of the log without a trace cannot be detected.");
-        return new RescueResult(
-                declaredCorrupt ? Verdict.UNPROVEN : verdict,
-                report.revision(),
-                report.keys(),
-                Integer.toUnsignedLong(report.hashKv()),
-                "%s, and %s"
-                        .formatted(
-                                source,
-                                Text.count(requests(first, last).count(), "replayed request")),
-                uncommitted,
-                unused,
-                lost,
-                doubtful,
-                notes,
-                remarks);
+        return notes;
     }
 }

@@ -65,13 +65,11 @@ public record RescueResult(
 
         void add(byte[] key) {
             if (count++ < NAMES_MAX) {
-                names.add(
-                        new Name(
-                                Text.shortened(KeyText.of(key), LENGTH_MAX),
-                                Optional.of(key)
-                                        .filter(_ -> key.length <= LENGTH_MAX)
-                                        .flatMap(ObjectKey::parse)
-                                        .map(ObjectKey::text)));
+                Optional<String> object = Optional.empty();
+                if (key.length <= LENGTH_MAX) {
+                    object = ObjectKey.parse(key).map(ObjectKey::text);
+                }
+                names.add(new Name(Text.shortened(KeyText.of(key), LENGTH_MAX), object));
             }
         }
 

@@ -58,16 +58,18 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
         if (bumps) {
             flags.add("--bump-revision %d --mark-compacted".formatted(RevisionBump.REVISIONS));
         }
-        var nodes =
-                members.size() > 1
-                        ? "# Copy the file and %s to the same paths on all %s, and finish each step on all of them.\n"
-                                .formatted(
-                                        binaries.restoreTool().fileName(),
-                                        Text.count(members.size(), "node"))
-                        : members.isEmpty()
-                                ? "# The members are unknown, so this creates a cluster of one."
-                                        + " Stop any others, and add them again later.\n"
-                                : "";
+        String nodes = "";
+        if (members.size() > 1) {
+            nodes =
+                    "# Copy the file and %s to the same paths on all %s, and finish each step on all of them.\n"
+                            .formatted(
+                                    binaries.restoreTool().fileName(),
+                                    Text.count(members.size(), "node"));
+        } else if (members.isEmpty()) {
+            nodes =
+                    "# The members are unknown, so this creates a cluster of one."
+                            + " Stop any others, and add them again later.\n";
+        }
         var kubeadm =
                 """
                 %s# 1. Stop the control plane. Other pods keep running.

@@ -36,7 +36,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Diagnoses the data directories of stopped members, and writes a snapshot file from them. It only
-/// reads them, and does not use the state directory.
+/// reads them, and does not use the state directory. [Rescue] has the algorithm.
 public final class RescueService implements Closeable {
 
     private static final String UNCHANGED = "Nothing was changed.";
@@ -124,33 +124,24 @@ public final class RescueService implements Closeable {
             Optional<EtcdVersion> version,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var file = target.toAbsolutePath().normalize();
+        Path file = target.toAbsolutePath().normalize();
         requireWritable(file);
-        var minor = minor(version, progress);
-        var etcd =
+        String minor = minor(version, progress);
+        EtcdBinaries etcd =
                 version.isPresent()
                         ? installer.binaries(version.get(), progress)
                         : binaries(minor, progress);
         // The fixed name lets this run delete the copies of a killed one.
-        var temporary = file.resolveSibling("." + file.getFileName() + ".rescuing");
+        Path temporary = file.resolveSibling("." + file.getFileName() + ".rescuing");
         DurableFiles.deleteTree(temporary);
         try (var work = new TemporaryDirectory(temporary);
                 var _ = progress.interruptible(UNCHANGED)) {
-            var written = work.resolve("rescued.db", 0);
+            Path written = work.resolve("rescued.db", 0);
             var options =
                     new Rescue.Options(minor, () -> etcd, includeDoubtful, Long.MAX_VALUE, work);
-            var result = run(options, written, progress);
+            RescueResult result = run(options, written, progress);
             if (result.empty()) {
-                long doubtful = result.doubtful().names().keyCount();
-                throw ErrorCode.NOTHING_RESCUED.error(
-                        doubtful > 0
-                                ? "found only " + Text.count(doubtful, "doubtful key")
-                                : "found no key that can be rescued",
-                        doubtful > 0
-                                ? Remedy.repeat().with("--include-doubtful")
-                                : Remedy.check(
-                                        "add the data directories of other members to the command,"
-                                                + " or restore a backup"));
+                throw nothingRescued(result.doubtful().names().keyCount());
             }
             DurableFiles.sync(written);
             requireWritable(file);
@@ -164,16 +155,29 @@ public final class RescueService implements Closeable {
         }
     }
 
+    private static OperatorException nothingRescued(long doubtfulKeys) {
+        if (doubtfulKeys > 0) {
+            return ErrorCode.NOTHING_RESCUED.error(
+                    "found only " + Text.count(doubtfulKeys, "doubtful key"),
+                    Remedy.repeat().with("--include-doubtful"));
+        }
+        return ErrorCode.NOTHING_RESCUED.error(
+                "found no key that can be rescued",
+                Remedy.check(
+                        "add the data directories of other members to the command, or restore a"
+                                + " backup"));
+    }
+
     /// Writes the data to a temporary file for a restore, which needs a state that the cluster had.
     public Path snapshot(TemporaryDirectory work, ProgressListener progress)
             throws IOException, InterruptedException {
-        var file = work.resolve("rescued.db", 0);
-        var minor = minor(Optional.empty(), progress);
+        Path file = work.resolve("rescued.db", 0);
+        String minor = minor(Optional.empty(), progress);
         Rescue.Binaries etcd = () -> binaries(minor, progress);
-        var result =
+        RescueResult result =
                 run(new Rescue.Options(minor, etcd, false, Long.MAX_VALUE, work), file, progress);
         var directory = directories.getFirst();
-        var damage =
+        String damage =
                 diagnosis().damage().stream()
                         .map(Damage::description)
                         .collect(Collectors.joining(" "));
@@ -198,7 +202,7 @@ public final class RescueService implements Closeable {
     private RescueResult run(Rescue.Options options, Path file, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var _ = progress.task("Replaying the log and verifying the result")) {
-            var result = Rescue.run(directories, options, file);
+            RescueResult result = Rescue.run(directories, options, file);
             for (var directory : directories) {
                 directory.requireUnchanged();
             }

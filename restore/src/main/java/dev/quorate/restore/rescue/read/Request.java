@@ -66,13 +66,16 @@ public record Request(
             request.addOperation(fields, 4, 0);
             return request;
         }
-        return fields.has(7)
-                ? of(Kind.COMPACTION, fields.message(7).number(1))
-                : fields.has(8)
-                        ? of(Kind.GRANT, fields.message(8).number(2))
-                        : fields.has(9)
-                                ? of(Kind.REVOKE, fields.message(9).number(1))
-                                : of(fields.message(10).number(1) > 0 ? Kind.ALARM : Kind.OTHER, 0);
+        if (fields.has(7)) {
+            return of(Kind.COMPACTION, fields.message(7).number(1));
+        }
+        if (fields.has(8)) {
+            return of(Kind.GRANT, fields.message(8).number(2));
+        }
+        if (fields.has(9)) {
+            return of(Kind.REVOKE, fields.message(9).number(1));
+        }
+        return of(fields.message(10).number(1) > 0 ? Kind.ALARM : Kind.OTHER, 0);
     }
 
     private static Request of(Kind kind, long number) {

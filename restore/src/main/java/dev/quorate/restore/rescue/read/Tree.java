@@ -58,9 +58,12 @@ public final class Tree {
         if (tree.walk(new BucketHeader("", root, 0, 0, 0), true, bucket)) {
             tree.meta = tree.records(BucketName.META);
         }
-        return Optional.of(tree)
-                .filter(_ -> tree.buckets.containsKey(BucketName.KEY))
-                .filter(_ -> tree.index() > 0 && tree.index() < KeyRecord.REVISION_MAX);
+        if (tree.buckets.containsKey(BucketName.KEY)
+                && tree.index() > 0
+                && tree.index() < KeyRecord.REVISION_MAX) {
+            return Optional.of(tree);
+        }
+        return Optional.empty();
     }
 
     private boolean walk(BucketHeader bucket, boolean root, RecordVisitor visitor)
