@@ -3,6 +3,8 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.json.RemedyJson;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Site;
 
@@ -191,6 +193,22 @@ class RecoveryScenariosTest {
             story.expect("DEGRADED", "LifecycleIncomplete");
             story.day.recover();
             assertThat(story.deployment.hasData(3)).isFalse();
+        });
+    }
+
+    @Test
+    void overrideIsInTheJournalButNotInTheCommandThatResumes() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+
+            story.run(restore + " --override unreachable-hosts --reason=rack-2").expect(0);
+
+            StoredClusterState state =
+                    ManagerState.open(story.deployment.home()).clusterDirectory(Deployment.CLUSTER);
+            assertThat(state.record().inPlace().orElseThrow().command())
+                    .startsWith(restore + " -c prod");
+            assertThat(state.journal().operations().toString())
+                    .contains("--override unreachable-hosts --reason=rack-2");
         });
     }
 

@@ -29,8 +29,8 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
 
     /// Returns the quoted arguments without the options that answer or suppress a prompt. A
     /// suggested command may run much later, when its plan has changed, so it must ask again.
-    String arguments() {
-        return ShellText.arguments(repeatedWith(List.of())).strip();
+    String argumentsWithout(Set<String> options) {
+        return ShellText.arguments(wordsWithout(options)).strip();
     }
 
     /// @param options the options with a value to omit as well

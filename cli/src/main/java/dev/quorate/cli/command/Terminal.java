@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -51,7 +52,12 @@ public final class Terminal implements ProgressListener {
 
     /// Returns the command's arguments for running it again, without `--yes` and `--confirm`.
     public String arguments() {
-        return new CommandSuggester(commandLine, environment).arguments();
+        return argumentsWithout(Set.of());
+    }
+
+    /// Returns [#arguments] without these options and their values.
+    public String argumentsWithout(Set<String> options) {
+        return new CommandSuggester(commandLine, environment).argumentsWithout(options);
     }
 
     public void data(String line) {

@@ -7,9 +7,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 import java.util.Optional;
+import java.util.Set;
 
 /// The options that override one named safety check. There is no general `--force`.
 public final class OverrideOptions {
+    public static final Set<String> NAMES = Set.of("--override", "--reason");
 
     @Option(
             names = "--override",

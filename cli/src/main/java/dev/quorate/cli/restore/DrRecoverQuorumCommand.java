@@ -1,7 +1,10 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Subcommand;
+import dev.quorate.app.cluster.ChangeResult;
+import dev.quorate.app.recovery.QuorumRecovery;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
@@ -65,35 +68,26 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
                                 terminal,
                                 spec.commandLine())) {
 
-            var starter = services().quorumStarter(cluster, planner, terminal);
-            // Members that have started empty would overwrite the log of the named one.
-            var restart =
-                    planner.mayRestart() && (from == null || cluster.can(Capability.GUARD_HISTORY));
-            if (restart && flow.change.dryRun) {
-                var intact = starter.intactMembers();
-                if (!intact.isEmpty()) {
-                    terminal.note(
-                            "Would first start %s. This plan applies only if that does not restore quorum."
-                                    .formatted(String.join(", ", intact)));
-                }
-            } else if (restart) {
-                var started = starter.start(caller(), flow.change.timeouts());
-                if (started.isPresent()) {
-                    terminal.print(
-                            started.get(),
-                            flow.output.format,
-                            _ -> {
-                                terminal.data(
-                                        "Cluster \"%s\" has quorum again; no data was lost"
-                                                .formatted(cluster.name()));
-                                terminal.next(Subcommand.CLUSTER_STATUS.on(cluster.name()));
-                            });
-                    return ExitCode.DONE;
-                }
-            }
-            return flow.execute(
-                    planner, planner.planRecovery(Optional.ofNullable(from)), true, terminal);
+            QuorumRecovery recovery = services().quorumRecovery(cluster, planner, terminal);
+            return switch (recovery.restartOrPlan(Optional.ofNullable(from), flow.change.dryRun)) {
+                case QuorumRecovery.QuorumRestored(var result) ->
+                        printRestored(result, cluster.name(), terminal);
+                case QuorumRecovery.ReplacementNeeded(var plan) ->
+                        flow.execute(services().inPlace().runFor(planner), plan, true, terminal);
+            };
         }
+    }
+
+    private int printRestored(ChangeResult result, String cluster, Terminal terminal) {
+        terminal.print(
+                result,
+                flow.output.format,
+                _ -> {
+                    terminal.data(
+                            "Cluster \"%s\" has quorum again; no data was lost".formatted(cluster));
+                    terminal.next(Subcommand.CLUSTER_STATUS.on(cluster));
+                });
+        return ExitCode.DONE;
     }
 
     /// Refuses a StatefulSet, whose pods Kubernetes restarts and whose runbook has the recovery.

@@ -10,6 +10,7 @@ import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.app.recovery.InPlacePlan;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceResult;
+import dev.quorate.app.recovery.InPlaceRun;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
@@ -80,6 +81,7 @@ final class InPlaceFlow {
                                 skip,
                                 Optional.ofNullable(specFile),
                                 terminal.arguments(),
+                                terminal.argumentsWithout(OverrideOptions.NAMES),
                                 caller,
                                 change.timeouts()),
                         terminal);
@@ -88,7 +90,7 @@ final class InPlaceFlow {
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
     ///
     /// @param recovery whether the cluster had lost quorum, so that an undo is no way back
-    int execute(InPlacePlanner planner, InPlacePlan plan, boolean recovery, Terminal terminal)
+    int execute(InPlaceRun run, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
         if (!change.dryRun || !output.format.document()) {
             lines(plan).forEach(terminal::note);
@@ -107,7 +109,7 @@ final class InPlaceFlow {
                     });
             return ExitCode.DONE;
         }
-        planner.requireConsent();
+        run.requireConsent();
         terminal.confirmByName(
                 change,
                 confirm,
@@ -117,7 +119,7 @@ final class InPlaceFlow {
                                 : "This stops cluster \"%s\" and replaces its data. The current"
                                         + " data is quarantined, not deleted.")
                         .formatted(plan.cluster()));
-        var result = planner.apply(plan);
+        var result = run.apply(plan);
         terminal.print(result, output.format, _ -> print(result, recovery, terminal));
         return ExitCode.DONE;
     }

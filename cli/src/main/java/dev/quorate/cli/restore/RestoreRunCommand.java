@@ -103,7 +103,11 @@ public final class RestoreRunCommand extends BaseCommand {
                             caller(),
                             terminal,
                             spec.commandLine())) {
-                return flow.execute(service, service.planRestore(target), false, terminal);
+                return flow.execute(
+                        services().inPlace().runFor(service),
+                        service.planRestore(target),
+                        false,
+                        terminal);
             } catch (OperatorException refused) {
                 throw refused.code() == ErrorCode.UNIT_UNSUPPORTED && refused.changedNothing()
                         ? printed(

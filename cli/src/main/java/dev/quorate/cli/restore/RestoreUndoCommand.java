@@ -38,7 +38,8 @@ public final class RestoreUndoCommand extends BaseCommand {
                                 terminal,
                                 spec.commandLine())) {
 
-            return flow.execute(planner, planner.planUndo(), false, terminal);
+            return flow.execute(
+                    services().inPlace().runFor(planner), planner.planUndo(), false, terminal);
         }
     }
 }

@@ -168,7 +168,8 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
     }
 
     private int rank(HostView host) {
-        return (view.membership().isPresent() ? hasMember(host) : host.owned()) ? 0 : 1;
+        boolean inUse = view.membership().isPresent() ? hasMember(host) : host.owned();
+        return inUse ? 0 : 1;
     }
 
     private static boolean usable(HostView host) {

@@ -13,6 +13,7 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -227,11 +228,13 @@ public final class ReplacementPlanner {
                         .max(Incarnations.ORDER)
                         .map(other -> new Previous(other, Optional.empty()))
                         .orElse(recorded);
-        var placements =
-                report.hosts().stream()
-                        .filter(_ -> record.external())
-                        .map(at -> new Placement(at.host(), at.member()))
-                        .toList();
+        List<Placement> placements = List.of();
+        if (record.external()) {
+            placements =
+                    report.hosts().stream()
+                            .map(at -> new Placement(at.host(), at.member()))
+                            .toList();
+        }
         var command = record.external() ? "restore undo -c " : "dr recover-quorum -c ";
         return record.restoring(
                 incarnation,

@@ -12,6 +12,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupInfo;
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.Repositories;
@@ -32,6 +33,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
@@ -46,6 +48,7 @@ import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +68,29 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /// Starts, changes and stops the protection of external clusters. It never writes to etcd.
+///
+/// An adoption registers a running cluster for monitoring and backups. If the store has backups
+/// from another manager, and the operator trusts their signing key, the adoption is a [Takeover]:
+/// it continues those backups under a new key.
+///
+/// [#plan] registers nothing:
+///
+/// 1. If the operator trusts a key, look for backups to take over, and inherit their settings.
+/// 2. Require that the name is unused or repeats an adoption, and has no unfinished restore.
+/// 3. Connect to etcd with temporary copies of the credentials, and check the access.
+/// 4. Without a trusted key, refuse a store that has backups of this name from another manager.
+///
+/// [#apply] then makes the changes:
+///
+/// 5. Check the store again, and write and delete a test object.
+/// 6. For a takeover, forget any registration of this name, because its key does not own the store.
+/// 7. Register the cluster: save its signing key, credentials, spec and record. **This is the point
+///    of no return:** a running daemon starts to back it up, and a later failure leaves it
+///    registered until [#forget].
+/// 8. As root, copy the cluster's etcd binaries if they are missing here. For a takeover, record
+///    the lineage to continue.
+/// 9. Take and verify the first backup. After a takeover, the earlier manager can no longer write
+///    to the store.
 public record AdoptionService(
         Clusters clusters,
         SpecLoader loader,
@@ -137,51 +163,6 @@ public record AdoptionService(
     /// @param signer the fingerprint of the key that signs the backups
     public record Registered(String name, String store, String signer) {}
 
-    /// Registers external clusters with a given signing key, without contacting etcd or a store.
-    /// All files are checked first.
-    public List<Registered> register(
-            List<Path> files,
-            Path keyFile,
-            boolean dryRun,
-            Caller caller,
-            ProgressListener progress)
-            throws IOException, InterruptedException {
-        var key = SigningKey.loadGiven(keyFile);
-        var specs = new LinkedHashMap<String, ClusterSpec>();
-        for (var file : files) {
-            var spec = loader.readAny(file, progress);
-            if (spec.external().isEmpty() || spec.backup().store().isEmpty()) {
-                throw ErrorCode.SPEC_NOT_APPLICABLE
-                        .error(
-                                "%s must have spec.external and spec.backup.store to be used with --signing-key"
-                                        .formatted(file),
-                                Remedy.check(
-                                        "add the endpoints of an existing cluster and a backup"
-                                                + " store to the spec"))
-                        .as(Failure.BAD_INPUT);
-            }
-            if (specs.put(spec.name(), spec) != null) {
-                throw ErrorCode.USAGE.error(
-                        "several specs describe cluster \"%s\"".formatted(spec.name()),
-                        Remedy.check("pass one spec for each cluster"));
-            }
-        }
-        var registered = new ArrayList<Registered>();
-        for (var spec : specs.values()) {
-            if (!dryRun) {
-                try (var cluster = clusters.registry().register(spec, key)) {
-                    record(cluster, "adopt", "registered from a spec file", caller);
-                }
-            }
-            registered.add(
-                    new Registered(
-                            spec.name(),
-                            store(spec) + "/" + spec.name(),
-                            key.verifyingKey().fingerprint()));
-        }
-        return registered;
-    }
-
     /// Returns the file in which a password from the environment is saved.
     public Path passwordFile(String name) throws IOException {
         return clusters.managerState().clusterDirectory(name).passwordFile();
@@ -195,14 +176,11 @@ public record AdoptionService(
             Optional<StoreAddress> store,
             List<String> recipients)
             throws IOException {
-        var policies =
-                clusters.registry()
-                        .adoptedSpec(name)
-                        .filter(_ -> !external.hosts().isEmpty())
-                        .orElseGet(SpecReader::defaults)
-                        .policies();
-        var base = new AdoptedSpec(name, external, policies);
-        var spec = recipients.isEmpty() ? base : base.withRecipients(recipients);
+        Optional<ClusterSpec> registered = clusters.registry().adoptedSpec(name);
+        boolean keepsSettings = registered.isPresent() && !external.hosts().isEmpty();
+        ClusterSpec settings = keepsSettings ? registered.get() : SpecReader.defaults();
+        var base = new AdoptedSpec(name, external, settings.policies());
+        ClusterSpec spec = recipients.isEmpty() ? base : base.withRecipients(recipients);
         return store.map(spec::withStore).orElse(spec);
     }
 
@@ -216,32 +194,89 @@ public record AdoptionService(
             List<String> trust,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var registry = clusters.registry();
-        var takeover =
-                trust.isEmpty()
-                        ? Optional.<Takeover>empty()
-                        : checkStore(requested, trust, false, progress);
-        // When a takeover is repeated, the inherited settings are already in the state directory.
-        var current = registry.adoptedSpec(requested.name());
-        var spec =
-                takeover.map(Takeover::spec)
-                        .orElse(current.filter(_ -> !trust.isEmpty()))
-                        .map(earlier -> Takeover.inherit(requested, earlier.backup()))
-                        .orElse(registry.withDefaultStore(requested));
+        Optional<Takeover> takeover = findTakeover(requested, trust, progress);
+        Optional<ClusterSpec> registered = clusters.registry().adoptedSpec(requested.name());
+        ClusterSpec spec = withInheritedSettings(requested, takeover, registered, trust);
         takeover.ifPresent(found -> found.requireEncryption(spec));
-        if (takeover.isEmpty()
-                || current.filter(own -> own.backup().store().equals(spec.backup().store()))
-                        .isEmpty()) {
-            registry.requireAdoptable(spec);
-        }
-        registry.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
+        requireUsableName(spec, takeover.isPresent(), registered);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
             etcd = connect(spec.requireExternal(), secrets);
         }
         if (trust.isEmpty()) {
-            checkStore(spec, trust, false, progress);
+            checkStore(spec, trust, /* write= */ false, progress);
         }
+        List<String> warnings = warnings(spec, etcd, takeover);
+        return new Plan(summary(spec, etcd, warnings), spec, secrets, trust);
+    }
+
+    /// Registers the cluster, then takes and verifies a first backup. Repeating it is harmless.
+    public Adopted apply(Plan plan, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ClusterSpec spec = plan.spec();
+        Optional<Takeover> takeover = checkStore(spec, plan.trust(), /* write= */ true, progress);
+        if (takeover.isPresent()) {
+            forgetIfRegistered(spec.name(), caller);
+        }
+        try (Cluster cluster = saveRegistration(plan, takeover)) { // The point of no return.
+            record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
+            if (takeover.isPresent()) {
+                announceSigningKey(cluster, progress);
+            }
+            EtcdVersion version = EtcdVersion.reported(plan.summary().version()).orElseThrow();
+            binaries.copyIfMissing(cluster, version, progress);
+            Optional<LineageManifest> lineage = takeover.flatMap(Takeover::lineage);
+            if (lineage.isPresent()) {
+                continueLineage(cluster, lineage.get(), caller);
+            }
+        }
+        return takeFirstBackup(plan, caller, progress);
+    }
+
+    private Optional<Takeover> findTakeover(
+            ClusterSpec requested, List<String> trust, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (trust.isEmpty()) {
+            return Optional.empty();
+        }
+        return checkStore(requested, trust, /* write= */ false, progress);
+    }
+
+    private ClusterSpec withInheritedSettings(
+            ClusterSpec requested,
+            Optional<Takeover> takeover,
+            Optional<ClusterSpec> registered,
+            List<String> trust)
+            throws IOException {
+        Optional<ClusterSpec> earlier = Optional.empty();
+        if (takeover.isPresent()) {
+            earlier = takeover.get().spec();
+        } else if (!trust.isEmpty()) {
+            // When a takeover is repeated, the inherited settings are already in the state
+            // directory.
+            earlier = registered;
+        }
+        return earlier.map(found -> Takeover.inherit(requested, found.backup()))
+                .orElse(clusters.registry().withDefaultStore(requested));
+    }
+
+    private void requireUsableName(
+            ClusterSpec spec, boolean takesOver, Optional<ClusterSpec> registered)
+            throws IOException {
+        ClusterRegistry registry = clusters.registry();
+        Optional<StoreAddress> store = spec.backup().store();
+        boolean replacesRegistration =
+                takesOver
+                        && registered.filter(own -> own.backup().store().equals(store)).isPresent();
+        if (!replacesRegistration) {
+            registry.requireAdoptable(spec);
+        }
+        registry.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
+    }
+
+    private List<String> warnings(
+            ClusterSpec spec, ConnectionCheck.Result etcd, Optional<Takeover> takeover)
+            throws IOException {
         var warnings = new ArrayList<>(etcd.warnings());
         takeover.ifPresent(found ->
                 warnings.add(
@@ -251,8 +286,7 @@ public record AdoptionService(
                                         found.earlier().fingerprint())));
         clusters.managerState().sharing().warning(spec).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
-        var encrypted = !spec.backup().recipients().isEmpty();
-        if (!encrypted) {
+        if (!encrypted(spec)) {
             warnings.add(
                     "backups are not encrypted, and they contain every secret in etcd; use"
                             + " --recipient or backup.encryption with a key from age-keygen");
@@ -263,20 +297,25 @@ public record AdoptionService(
                     "backups are stored in the state directory and are lost with this machine; use"
                             + " --store or backup.store");
         }
-        return new Plan(
-                new Summary(
-                        spec.name(),
-                        "%016x".formatted(etcd.clusterId()),
-                        etcd.version().toString(),
-                        etcd.members(),
-                        etcd.revision(),
-                        etcd.dbSize(),
-                        store(spec) + "/" + spec.name(),
-                        encrypted,
-                        warnings),
-                spec,
-                secrets,
-                trust);
+        return warnings;
+    }
+
+    private Summary summary(ClusterSpec spec, ConnectionCheck.Result etcd, List<String> warnings)
+            throws IOException {
+        return new Summary(
+                spec.name(),
+                "%016x".formatted(etcd.clusterId()),
+                etcd.version().toString(),
+                etcd.members(),
+                etcd.revision(),
+                etcd.dbSize(),
+                store(spec) + "/" + spec.name(),
+                encrypted(spec),
+                warnings);
+    }
+
+    private static boolean encrypted(ClusterSpec spec) {
+        return !spec.backup().recipients().isEmpty();
     }
 
     /// Uses temporary files for new secrets, so that a failed check leaves nothing behind.
@@ -286,18 +325,18 @@ public record AdoptionService(
         UnaryOperator<Path> staged = file -> temporary.getOrDefault(file, file);
         try {
             for (var secret : secrets.entrySet()) {
-                var file = ScratchDirectory.at(clusters.managerState().scratch()).newFile();
+                Path file = ScratchDirectory.at(clusters.managerState().scratch()).newFile();
                 temporary.put(secret.getKey(), file);
                 DurableFiles.replaceWithoutSync(
                         file, secret.getValue().getBytes(StandardCharsets.UTF_8));
             }
-            var connection = connection(spec).withFiles(staged);
+            ExternalSpec connection = connection(spec).withFiles(staged);
             return KeyspaceCheck.run(
                     connection,
                     ConnectionCheck.run(connection, clock),
                     ScratchDirectory.at(clusters.managerState().scratch()));
         } catch (OperatorException failed) {
-            var problem = failed.problem();
+            String problem = failed.problem();
             for (var file : temporary.entrySet()) {
                 problem = problem.replace(file.getValue().toString(), file.getKey().toString());
             }
@@ -323,22 +362,17 @@ public record AdoptionService(
         if (spec.backup().store().isEmpty()) {
             return Optional.empty();
         }
-        var address = store(spec);
-        var before = clusters.registry().adoptedBefore(spec.name());
-        var key =
-                before.isPresent()
-                        ? ClusterPki.open(
-                                        clusters.managerState().clusterDirectory(spec.name()).pki())
-                                .signer()
-                        : SigningKey.create();
-        var assigned =
+        StoreAddress address = store(spec);
+        Optional<ClusterRecord> before = clusters.registry().adoptedBefore(spec.name());
+        SigningKey key = before.isPresent() ? storedSigner(spec.name()) : SigningKey.create();
+        boolean assigned =
                 address instanceof StoreAddress.Directory(var path)
                         && clusters.managerState().isAssignedStore(path);
         try (var _ = progress.task("Checking the backup store");
-                var store = openStore(address, assigned)) {
+                BackupStore store = openStore(address, assigned)) {
             var repository = BackupRepository.open(store, spec.name());
-            var trusted = trust.isEmpty() ? null : Takeover.trusted(repository, trust);
-            var takeover = Optional.<Takeover>empty();
+            VerifyingKey trusted = trust.isEmpty() ? null : Takeover.trusted(repository, trust);
+            Optional<Takeover> takeover = Optional.empty();
             try {
                 repository.requireOwner(
                         before.map(ClusterRecord::uid).orElse(""), key.verifyingKey());
@@ -354,12 +388,7 @@ public record AdoptionService(
                                         new SpecReader(clusters.managerState().store())));
             }
             if (write) {
-                store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);
-                try {
-                    store.delete(ACCESS_CHECK);
-                } catch (OperatorException denied) {
-                    progress.warning("retention cannot delete old backups: " + denied.problem());
-                }
+                checkWriteAccess(store, progress);
             }
             return takeover;
         } catch (OperatorException problem) {
@@ -371,80 +400,87 @@ public record AdoptionService(
                             "%s/%s already has backups that were not made from this state directory"
                                     .formatted(address, spec.name()),
                             NOT_REGISTERED + " The existing backups are unchanged.",
-                            Remedy.check(
-                                            "use another cluster name or store prefix, or continue"
-                                                    + " these backups with cluster adopt and the"
-                                                    + " fingerprint of their signing key")
-                                    .then(
-                                            Subcommand.BACKUP_LIST
-                                                    .on(spec.name())
-                                                    .withAll(address.arguments())
-                                                    .comment("the existing backups")),
+                            renameOrTakeOver(spec.name(), address),
                             problem)
                     .as(Failure.REFUSED);
         }
     }
 
-    /// Registers the cluster, then takes and verifies a first backup. Repeating it is harmless.
-    public Adopted apply(Plan plan, Caller caller, ProgressListener progress)
+    private SigningKey storedSigner(String name) throws IOException {
+        StoredClusterState state = clusters.managerState().clusterDirectory(name);
+        return ClusterPki.open(state.pki()).signer();
+    }
+
+    private static void checkWriteAccess(BackupStore store, ProgressListener progress)
+            throws IOException {
+        store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);
+        try {
+            store.delete(ACCESS_CHECK);
+        } catch (OperatorException denied) {
+            progress.warning("retention cannot delete old backups: " + denied.problem());
+        }
+    }
+
+    private static Remedy renameOrTakeOver(String name, StoreAddress store) {
+        Remedy list =
+                Subcommand.BACKUP_LIST
+                        .on(name)
+                        .withAll(store.arguments())
+                        .comment("the existing backups");
+        return Remedy.check(
+                        "use another cluster name or store prefix, or continue these backups with"
+                                + " cluster adopt and the fingerprint of their signing key")
+                .then(list);
+    }
+
+    private void forgetIfRegistered(String name, Caller caller)
             throws IOException, InterruptedException {
-        var spec = plan.spec();
-        var takeover = checkStore(spec, plan.trust(), true, progress);
-        if (takeover.isPresent() && clusters.registry().adoptedSpec(spec.name()).isPresent()) {
-            try (var replaced = clusters.registry().open(spec.name())) {
+        if (clusters.registry().adoptedSpec(name).isPresent()) {
+            try (Cluster replaced = clusters.registry().open(name)) {
                 var _ = forget(replaced, Duration.ZERO, caller);
             }
         }
-        var lineage = takeover.flatMap(Takeover::lineage);
-        try (var cluster =
-                clusters.registry()
-                        .adopt(
-                                spec,
-                                plan.secrets(),
-                                takeover.map(Takeover::earlier),
-                                lineage.map(LineageManifest::token))) {
-            record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
-            if (takeover.isPresent()) {
-                // From here on, the earlier fingerprint may be outdated even if the backup fails.
-                progress.note(
-                        "Created the signing key "
-                                + cluster.pki().signer().verifyingKey().fingerprint());
-            }
-            binaries.copyIfMissing(
-                    cluster,
-                    EtcdVersion.reported(plan.summary().version()).orElseThrow(),
-                    progress);
-            if (lineage.isPresent()) {
-                // The first backup then reports it if etcd no longer has this history.
-                var _ =
-                        CurrentLineage.update(
-                                cluster.state(),
-                                lineage.get().lineage(),
-                                Long.MAX_VALUE,
-                                Optional.empty(),
-                                false,
-                                lineage.get().openedAt(),
-                                caller.user());
-            }
-        }
-        try (var scope = repositories.openForWriting(spec.name(), Optional.empty())) {
-            var created =
+    }
+
+    private Cluster saveRegistration(Plan plan, Optional<Takeover> takeover) throws IOException {
+        Optional<VerifyingKey> replacedKey = takeover.map(Takeover::earlier);
+        Optional<String> incarnation =
+                takeover.flatMap(Takeover::lineage).map(LineageManifest::token);
+        return clusters.registry().adopt(plan.spec(), plan.secrets(), replacedKey, incarnation);
+    }
+
+    /// From here on, the earlier fingerprint may be outdated even if the backup fails.
+    private static void announceSigningKey(Cluster cluster, ProgressListener progress)
+            throws IOException {
+        SigningKey key = cluster.pki().signer();
+        progress.note("Created the signing key " + key.verifyingKey().fingerprint());
+    }
+
+    /// The first backup then reports it if etcd no longer has this history.
+    private static void continueLineage(Cluster cluster, LineageManifest earlier, Caller caller)
+            throws IOException {
+        var _ =
+                CurrentLineage.update(
+                        cluster.state(),
+                        earlier.lineage(),
+                        Long.MAX_VALUE,
+                        Optional.empty(),
+                        false,
+                        earlier.openedAt(),
+                        caller.user());
+    }
+
+    private Adopted takeFirstBackup(Plan plan, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ClusterSpec spec = plan.spec();
+        try (BackupScope scope = repositories.openForWriting(spec.name(), Optional.empty())) {
+            BackupService.Created created =
                     new BackupService(clock, scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
             created.warnings().forEach(progress::warning);
             created.caveats().forEach(progress::warning);
-            var key = scope.trustedKey().orElseThrow();
-            var signer = key.fingerprint();
-            var arguments = new ArrayList<>(scope.address().arguments());
-            arguments.addAll(List.of("--trust", signer));
-            if (plan.summary().encrypted()) {
-                arguments.addAll(List.of("--identity", "FILE"));
-            }
-            String restore =
-                    Subcommand.RESTORE_RUN
-                            .on(spec.name())
-                            .with("--latest", "--to-file", spec.name() + ".db")
-                            .withAll(arguments)
-                            .text();
+            VerifyingKey key = scope.trustedKey().orElseThrow();
+            String signer = key.fingerprint();
+            String restore = restoreToFile(plan.summary(), scope.address(), signer).text();
             return new Adopted(
                     plan.summary(),
                     created.backup(),
@@ -458,6 +494,61 @@ public record AdoptionService(
         }
     }
 
+    private static Remedy restoreToFile(Summary cluster, StoreAddress store, String signer) {
+        Remedy restore =
+                Subcommand.RESTORE_RUN
+                        .on(cluster.name())
+                        .with("--latest", "--to-file", cluster.name() + ".db")
+                        .withAll(store.arguments())
+                        .with("--trust", signer);
+        return cluster.encrypted() ? restore.with("--identity", "FILE") : restore;
+    }
+
+    /// Registers external clusters with a given signing key, without contacting etcd or a store.
+    /// All files are checked first.
+    public List<Registered> register(
+            List<Path> files,
+            Path keyFile,
+            boolean dryRun,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var key = SigningKey.loadGiven(keyFile);
+        var specs = new LinkedHashMap<String, ClusterSpec>();
+        for (Path file : files) {
+            ClusterSpec spec = loader.readAny(file, progress);
+            if (spec.external().isEmpty() || spec.backup().store().isEmpty()) {
+                throw ErrorCode.SPEC_NOT_APPLICABLE
+                        .error(
+                                "%s must have spec.external and spec.backup.store to be used with --signing-key"
+                                        .formatted(file),
+                                Remedy.check(
+                                        "add the endpoints of an existing cluster and a backup"
+                                                + " store to the spec"))
+                        .as(Failure.BAD_INPUT);
+            }
+            if (specs.put(spec.name(), spec) != null) {
+                throw ErrorCode.USAGE.error(
+                        "several specs describe cluster \"%s\"".formatted(spec.name()),
+                        Remedy.check("pass one spec for each cluster"));
+            }
+        }
+        var registered = new ArrayList<Registered>();
+        for (ClusterSpec spec : specs.values()) {
+            if (!dryRun) {
+                try (Cluster cluster = clusters.registry().register(spec, key)) {
+                    record(cluster, "adopt", "registered from a spec file", caller);
+                }
+            }
+            registered.add(
+                    new Registered(
+                            spec.name(),
+                            store(spec) + "/" + spec.name(),
+                            key.verifyingKey().fingerprint()));
+        }
+        return registered;
+    }
+
     /// Reads and checks a changed spec of an external cluster.
     ///
     /// @param file null for the stored spec
@@ -468,8 +559,8 @@ public record AdoptionService(
             cluster.require(Capability.PROVISION);
             return cluster.spec();
         }
-        var current = cluster.spec();
-        var desired = loader.readChange(file, cluster, progress);
+        ClusterSpec current = cluster.spec();
+        ClusterSpec desired = loader.readChange(file, cluster, progress);
         try {
             loader.requireLogins(desired, file, current, progress);
             // Hosts can be added while etcd is down, which is when a restore needs them.
@@ -497,7 +588,7 @@ public record AdoptionService(
             throws IOException {
         var command = "cluster apply -c " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
-            var changes = SpecDiff.between(cluster.spec(), desired);
+            List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);
             cluster.write(desired);
             record(cluster, "apply", command, caller);
             return new Outcome(cluster.name(), true, changes);
@@ -523,7 +614,7 @@ public record AdoptionService(
     /// key remain.
     public Outcome forget(Cluster cluster, Duration lockTimeout, Caller caller)
             throws IOException, InterruptedException {
-        var changed = isProtected(cluster);
+        boolean changed = isProtected(cluster);
         var command = "cluster forget " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             if (changed) {
@@ -538,7 +629,7 @@ public record AdoptionService(
     /// An unfinished restore needs the record and the credentials. It can be abandoned only after
     /// the operator has started etcd, whose data then has no known origin.
     private ClusterRecord forgotten(Cluster cluster) throws IOException, InterruptedException {
-        var record = cluster.record();
+        ClusterRecord record = cluster.record();
         if (record.state() != State.RESTORING) {
             return record.in(State.DESTROYED);
         }

@@ -112,7 +112,7 @@ public final class ConnectionSettings {
                                                 .collect(Collectors.joining(","))))
                         .or(() -> variable("ENDPOINTS"))
                         // etcdctl's default, which commands for kubeadm often rely on.
-                        .or(() -> Optional.of("127.0.0.1:2379").filter(_ -> hasFiles))
+                        .or(() -> hasFiles ? Optional.of("127.0.0.1:2379") : Optional.empty())
                         .map(list -> endpoints(list, hasFiles))
                         .orElseThrow(() ->
                                 usage(
@@ -123,10 +123,14 @@ public final class ConnectionSettings {
         var tls = endpoints.getFirst().getScheme().equals("https");
         if (!tls && hasFiles) {
             notes.add("the TLS files are not used, because the endpoints use http://");
+            ca = Optional.empty();
+            cert = Optional.empty();
         }
         var user = flags.user().or(() -> variable("USER").map(text -> text.split(":", 2)[0]));
-        var password = user.filter(_ -> flags.passwordFile().isEmpty()).flatMap(this::password);
-        var passwordFile = flags.passwordFile().or(() -> password.map(_ -> savedPassword));
+        Optional<String> password =
+                flags.passwordFile().isEmpty() ? user.flatMap(this::password) : Optional.empty();
+        Optional<Path> passwordFile =
+                flags.passwordFile().or(() -> password.map(_ -> savedPassword));
         if (user.isPresent() != passwordFile.isPresent()) {
             throw usage(
                     user.map(name -> "no password was given for user " + name)
@@ -136,9 +140,8 @@ public final class ConnectionSettings {
         var spec =
                 new ExternalSpec(
                         endpoints,
-                        ca.filter(_ -> tls),
-                        cert.filter(_ -> tls)
-                                .map(file -> new ClientCertificate(file, key.orElseThrow())),
+                        ca,
+                        cert.map(file -> new ClientCertificate(file, key.orElseThrow())),
                         user.map(name ->
                                         new Login(
                                                 name,

@@ -50,10 +50,9 @@ final class DiscoveredSpec {
         Optional<ClientCertificate> client = Optional.empty();
         if (!secure.isEmpty()) {
             var server = file("cert-file");
-            url =
-                    server.filter(_ -> !(files instanceof SshFiles))
-                            .flatMap(file -> covered(file, candidates))
-                            .orElse(url);
+            if (server.isPresent() && !(files instanceof SshFiles)) {
+                url = covered(server.get(), candidates).orElse(url);
+            }
             ca =
                     file("trusted-ca-file")
                             .or(() ->

@@ -287,33 +287,31 @@ public final class NodeDiscovery {
         var copies = new HashMap<Path, String>();
         for (var node : nodes.stream().limit(1).toList()) {
             var own = node.found().spec();
-            own.caFile()
-                    .filter(_ -> spec.caFile().equals(Optional.of(state.copiedCaFile())))
-                    .ifPresent(file -> {
-                        copies.put(state.copiedCaFile(), certificates(read(node, file)));
-                        progress.remark(
-                                Text.printable(
-                                        "the CA certificate is copied from %s on %s"
-                                                .formatted(file, node.label())));
-                    });
-            own.client()
-                    .filter(_ ->
-                            spec.client()
-                                    .filter(client ->
-                                            client.keyFile().equals(state.copiedClientFile()))
-                                    .isPresent())
-                    .ifPresent(client -> {
-                        // One file, so that a certificate and its key are replaced together.
-                        copies.put(
-                                state.copiedClientFile(),
-                                certificates(read(node, client.certFile()))
-                                        + read(node, client.keyFile()));
-                        progress.remark(
-                                Text.printable(
-                                        "the client certificate and its key are copied from %s on %s"
-                                                .formatted(client.certFile(), node.label())));
-                        progress.remark("after they are renewed there, run this command again");
-                    });
+            boolean expectsCa = spec.caFile().equals(Optional.of(state.copiedCaFile()));
+            if (expectsCa && own.caFile().isPresent()) {
+                Path file = own.caFile().get();
+                copies.put(state.copiedCaFile(), certificates(read(node, file)));
+                progress.remark(
+                        Text.printable(
+                                "the CA certificate is copied from %s on %s"
+                                        .formatted(file, node.label())));
+            }
+            boolean expectsClient =
+                    spec.client()
+                            .map(ClientCertificate::keyFile)
+                            .equals(Optional.of(state.copiedClientFile()));
+            if (expectsClient && own.client().isPresent()) {
+                ClientCertificate client = own.client().get();
+                // One file, so that a certificate and its key are replaced together.
+                copies.put(
+                        state.copiedClientFile(),
+                        certificates(read(node, client.certFile())) + read(node, client.keyFile()));
+                progress.remark(
+                        Text.printable(
+                                "the client certificate and its key are copied from %s on %s"
+                                        .formatted(client.certFile(), node.label())));
+                progress.remark("after they are renewed there, run this command again");
+            }
         }
         return copies;
     }

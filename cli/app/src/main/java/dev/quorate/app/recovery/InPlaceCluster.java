@@ -168,25 +168,7 @@ record InPlaceCluster(
                 throw refused(
                         ErrorCode.NOT_APPLICABLE,
                         "cluster \"%s\" has quorum, so there is nothing to recover",
-                        Subcommand.CLUSTER_STATUS
-                                .on(handle.name())
-                                .comment("shows how to repair the other members")
-                                .then(
-                                        Subcommand.RESTORE_PLAN
-                                                .on(handle.name())
-                                                .with("--to-time", "now-15m")
-                                                .comment("if the data is wrong"))
-                                .then(
-                                        (others.isEmpty()
-                                                ? Remedy.NONE
-                                                : Subcommand.DR_RECOVER_QUORUM
-                                                        .on(handle.name())
-                                                        .with("--from", "MEMBER", "--dry-run")
-                                                        .comment(
-                                                                "if the running members have"
-                                                                        + " started empty, and a"
-                                                                        + " stopped one has the"
-                                                                        + " data"))));
+                        insteadOfRecovery(others));
             }
         } else if (nodes.isPresent()) {
             var running = nodes.get().running();
@@ -205,6 +187,30 @@ record InPlaceCluster(
                                         "then repair the connection, or stop etcd on those nodes"));
             }
         }
+    }
+
+    /// @param stopped the members on nodes that are not part of the quorum
+    private Remedy insteadOfRecovery(List<String> stopped) {
+        Remedy repair =
+                Subcommand.CLUSTER_STATUS
+                        .on(handle.name())
+                        .comment("shows how to repair the other members");
+        Remedy restore =
+                Subcommand.RESTORE_PLAN
+                        .on(handle.name())
+                        .with("--to-time", "now-15m")
+                        .comment("if the data is wrong");
+        if (stopped.isEmpty()) {
+            return repair.then(restore);
+        }
+        Remedy fromStopped =
+                Subcommand.DR_RECOVER_QUORUM
+                        .on(handle.name())
+                        .with("--from", "MEMBER", "--dry-run")
+                        .comment(
+                                "if the running members have started empty, and a stopped one has"
+                                        + " the data");
+        return repair.then(restore).then(fromStopped);
     }
 
     /// Places the members of a new incarnation.

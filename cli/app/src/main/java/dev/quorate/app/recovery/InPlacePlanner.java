@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
@@ -10,6 +11,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageOrigin;
@@ -19,6 +21,8 @@ import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataTarget;
 import dev.quorate.manager.replace.Phase;
@@ -26,11 +30,15 @@ import dev.quorate.manager.replace.ReplacementPlanner;
 import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.InPlace;
+import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
-import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubeadm.FileReview;
 import dev.quorate.restore.node.Nodes;
+import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -46,7 +54,8 @@ import java.util.List;
 import java.util.Optional;
 
 /// Plans the replacement of a cluster's data. The cluster keeps its name, CAs and repository.
-/// Restore, undo and quorum recovery differ only in how they choose the source.
+/// Restore, undo and quorum recovery differ only in how they choose the source. [InPlaceRun]
+/// applies the plan.
 ///
 /// One instance serves one command. Closing it deletes the temporary files of its plan.
 public final class InPlacePlanner implements Closeable {
@@ -54,7 +63,6 @@ public final class InPlacePlanner implements Closeable {
     private final ClusterRegistry registry;
     private final SourcePlanner sources;
     private final ClusterBinaries binaries;
-    private final InPlaceRun run;
     private final Deque<Closeable> resources = new ArrayDeque<>();
 
     /// The options that all three commands share.
@@ -64,7 +72,9 @@ public final class InPlacePlanner implements Closeable {
     /// @param files the saved files that empty kubeadm nodes get
     /// @param skipUnreachable whether the operator has accepted hosts that cannot be fenced
     /// @param specFile a spec with other hosts or addresses
-    /// @param command the command line after `quorate`
+    /// @param command the command line after `quorate`, for the lock and the journal
+    /// @param resumeCommand that line without its override. A restore that starts over must repeat
+    ///   the check, because other hosts may be unreachable by then.
     public record Options(
             Optional<StoreAddress> store,
             AgeIdentities identities,
@@ -74,6 +84,7 @@ public final class InPlacePlanner implements Closeable {
             boolean skipUnreachable,
             Optional<Path> specFile,
             String command,
+            String resumeCommand,
             Caller caller,
             Timeouts timeouts) {
         BackupScope openBackups(Repositories repositories, String name) throws IOException {
@@ -90,8 +101,42 @@ public final class InPlacePlanner implements Closeable {
     /// @param from the source that the operator has named
     public record Work(
             DataReplacement.Order order, RestoreService.Plan source, Optional<String> from) {
+        Request request() {
+            return order.request();
+        }
+
+        RestorePlan restore() {
+            return restorePlan(source);
+        }
+
         EtcdVersion version() {
-            return source.preview().inputs().plan().options().version();
+            return restore().options().version();
+        }
+
+        List<Placement> members() {
+            return order.layout().request().placements();
+        }
+    }
+
+    /// The data that a new replacement installs.
+    ///
+    /// @param named the point that the operator has named; empty for an undo or a quorum recovery
+    /// @param origin the point at which the new lineage forks
+    private record SelectedData(
+            Optional<RestoreTarget> named,
+            RecoverySources.Choice choice,
+            RestoreService.Plan source,
+            String origin) {
+        boolean namedByFile() {
+            return named.orElse(null) instanceof RestoreTarget.File;
+        }
+
+        boolean namedByTime() {
+            return named.orElse(null) instanceof RestoreTarget.Time;
+        }
+
+        RestorePoint point() {
+            return restorePlan(source).point();
         }
     }
 
@@ -99,18 +144,15 @@ public final class InPlacePlanner implements Closeable {
             InPlaceCluster cluster,
             ClusterRegistry registry,
             SourcePlanner sources,
-            ClusterBinaries binaries,
-            InPlaceRun run) {
+            ClusterBinaries binaries) {
         this.registry = registry;
         this.sources = sources;
         this.binaries = binaries;
-        this.run = run;
         this.cluster = cluster;
     }
 
-    /// Returns whether starting the intact members may restore quorum without a replacement.
-    public boolean mayRestart() {
-        return !cluster.restoring() && cluster.options().specFile().isEmpty();
+    InPlaceCluster cluster() {
+        return cluster;
     }
 
     /// Returns the nodes of an external cluster.
@@ -120,34 +162,43 @@ public final class InPlacePlanner implements Closeable {
 
     /// Plans `restore run --in-place`.
     public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
-        var request =
+        Request request =
                 cluster.request(Request.Kind.RESTORE, target.kind() + " " + target.requested());
-        var report = cluster.target().report();
+        TargetReport report = cluster.target().report();
         if (resumes(request, report)) {
             return resumption(report);
         }
-        var view = cluster.observe();
-        var layout = cluster.layout(cluster.version(), registry);
-        // `now-15m` means a later point when the same command has to start over.
-        var point =
-                LineageOrigin.parse(cluster.record().origin())
-                        .filter(_ -> target.timed() && cluster.restoring())
-                        .filter(_ ->
-                                cluster.record().inPlace().orElseThrow().request().equals(request))
-                        .<RestoreTarget>map(at ->
-                                new RestoreTarget.Revision(
-                                        at.revision(), Optional.of(at.lineage())))
-                        .orElse(target);
-        var source = sources.plan(cluster, point, layout, view.revision(), resources);
-        var origin = Restorer.origin(source.preview().inputs().plan());
-        return plan(
-                request,
-                source,
-                origin,
-                report,
-                view,
-                layout,
-                new RecoverySources.Choice(List.of(), Optional.empty(), Optional.empty(), false));
+        ClusterView view = cluster.observe();
+        DataTarget.Layout layout = cluster.layout(cluster.version(), registry);
+        RestoreTarget point = pinned(target, request);
+        RestoreService.Plan source =
+                sources.plan(cluster, point, layout, view.revision(), resources);
+        String origin = Restorer.origin(restorePlan(source));
+        var data =
+                new SelectedData(Optional.of(target), RecoverySources.Choice.NONE, source, origin);
+        return plan(request, data, report, view, layout);
+    }
+
+    /// Returns the revision of the first attempt if the same command has to start over, because
+    /// `now-15m` would mean a later point by then.
+    private RestoreTarget pinned(RestoreTarget target, Request request) {
+        Optional<LineageOrigin> origin = LineageOrigin.parse(cluster.record().origin());
+        if (origin.isEmpty()
+                || !target.timed()
+                || !cluster.restoring()
+                || !lastReplacement().request().equals(request)) {
+            return target;
+        }
+        return new RestoreTarget.Revision(
+                origin.get().revision(), Optional.of(origin.get().lineage()));
+    }
+
+    private InPlace lastReplacement() {
+        return cluster.record().inPlace().orElseThrow();
+    }
+
+    private static RestorePlan restorePlan(RestoreService.Plan source) {
+        return source.preview().inputs().plan();
     }
 
     /// Plans `restore undo`. The quarantined data of the old members has every write that they
@@ -160,43 +211,61 @@ public final class InPlacePlanner implements Closeable {
     ///
     /// @param from a member or [RecoverySource#BACKUP]; empty for the source that loses least
     /// @throws OperatorException if the cluster has quorum
-    public InPlacePlan planRecovery(Optional<String> from)
-            throws IOException, InterruptedException {
+    InPlacePlan planRecovery(Optional<String> from) throws IOException, InterruptedException {
         return planFromBest(
                 cluster.request(Request.Kind.RECOVERY, from.map(name -> "from " + name).orElse("")),
                 from);
     }
 
+    /// Compares the sources of an undo or a quorum recovery again.
+    InPlacePlan replan(Work confirmed) throws IOException, InterruptedException {
+        return planFromBest(confirmed.request(), confirmed.from());
+    }
+
     private InPlacePlan planFromBest(Request request, Optional<String> from)
             throws IOException, InterruptedException {
-        var report = cluster.target().report();
+        TargetReport report = cluster.target().report();
         if (resumes(request, report)) {
             return resumption(report);
         }
-        var state =
+        Previous state =
                 ReplacementPlanner.source(cluster.record(), report, request)
-                        .orElseThrow(() ->
-                                cluster.refused(
-                                        ErrorCode.NOT_APPLICABLE,
-                                        "cluster \"%s\" has never been restored in place",
-                                        Subcommand.BACKUP_WINDOW
-                                                .on(cluster.record().name())
-                                                .comment("shows the points that can be restored")));
-        var view = cluster.observe();
+                        .orElseThrow(this::neverRestored);
+        ClusterView view = cluster.observe();
         if (request.kind() == Request.Kind.RECOVERY) {
             cluster.requireNoQuorum(view, from);
         }
-        var layout = cluster.layout(cluster.version(), registry);
+        DataTarget.Layout layout = cluster.layout(cluster.version(), registry);
+        SelectedData data = selectBest(state, from, report, view, layout);
+        return plan(request, data, report, view, layout);
+    }
+
+    private OperatorException neverRestored() {
+        return cluster.refused(
+                ErrorCode.NOT_APPLICABLE,
+                "cluster \"%s\" has never been restored in place",
+                Subcommand.BACKUP_WINDOW
+                        .on(cluster.record().name())
+                        .comment("shows the points that can be restored"));
+    }
+
+    private SelectedData selectBest(
+            Previous state,
+            Optional<String> from,
+            TargetReport report,
+            ClusterView view,
+            DataTarget.Layout layout)
+            throws IOException, InterruptedException {
         var work =
                 new TemporaryDirectory(
                         ScratchDirectory.at(cluster.handle().state().scratch()).newFile());
         resources.push(work::close);
-        var choice =
+        RecoverySources.Choice choice =
                 new RecoverySources(cluster, sources.repositories(), binaries, state, work)
                         .choose(report, view, from);
-        var selected = choice.selected().orElseThrow();
-        var point = selected.point().orElseThrow();
-        var source =
+        RecoverySource selected = choice.selected().orElseThrow();
+        RecoverySource.Point point = selected.point().orElseThrow();
+        RestoreService.Plan source =
                 sources.plan(
                         cluster,
                         point.target(),
@@ -208,11 +277,11 @@ public final class InPlacePlanner implements Closeable {
                         cluster.handle().name(),
                         point.lineage(),
                         selected.revision().orElseThrow());
-        return plan(request, source, origin.toString(), report, view, layout, choice);
+        return new SelectedData(Optional.empty(), choice, source, origin.toString());
     }
 
     private boolean resumes(Request request, TargetReport report) throws IOException {
-        var record = cluster.record();
+        ClusterRecord record = cluster.record();
         if (request.kind() != Request.Kind.RECOVERY
                 && cluster.wasUnfinished(request)
                 && !cluster.restoring()) {
@@ -229,12 +298,12 @@ public final class InPlacePlanner implements Closeable {
     }
 
     private InPlacePlan resumption(TargetReport report) throws IOException, InterruptedException {
-        var record = cluster.record();
+        ClusterRecord record = cluster.record();
         requireBinaries(cluster.version());
-        var last = record.inPlace().orElseThrow();
-        var next = ReplacementPlanner.next(record.restore(), report, cluster.hasSnapshot());
-        var installs = next.compareTo(Phase.SWAP) <= 0;
-        var request =
+        InPlace last = lastReplacement();
+        Phase next = ReplacementPlanner.next(record.restore(), report, cluster.hasSnapshot());
+        boolean installs = next.compareTo(Phase.SWAP) <= 0;
+        Intent.Restore request =
                 installs ? record.restore() : ReplacementPlanner.intact(record.restore(), report);
         var notes =
                 new ArrayList<>(
@@ -244,6 +313,10 @@ public final class InPlacePlanner implements Closeable {
                         .formatted(
                                 Text.time(last.at()),
                                 installs ? "" : " The restored members keep their data."));
+        Optional<Discards> discards = Optional.empty();
+        if (installs) {
+            discards = Optional.of(Discards.unknown(last.request(), last.revision()));
+        }
         return new InPlacePlan(
                 record.name(),
                 true,
@@ -251,8 +324,7 @@ public final class InPlacePlanner implements Closeable {
                 Optional.empty(),
                 last.revision(),
                 last.served(),
-                Optional.of(Discards.unknown(last.request(), last.revision()))
-                        .filter(_ -> installs),
+                discards,
                 request.placements(),
                 List.of(),
                 cluster.target().remaining(request, next),
@@ -263,17 +335,18 @@ public final class InPlacePlanner implements Closeable {
 
     private InPlacePlan plan(
             Request request,
-            RestoreService.Plan source,
-            String origin,
+            SelectedData data,
             TargetReport report,
             ClusterView view,
-            DataTarget.Layout placed,
-            RecoverySources.Choice choice)
+            DataTarget.Layout placed)
             throws IOException, InterruptedException {
-        var record = cluster.record();
-        var restore = source.preview().inputs().plan();
-        var version = restore.options().version();
-        var layout = version.equals(cluster.version()) ? placed : cluster.layout(version, registry);
+        ClusterRecord record = cluster.record();
+        RecoverySources.Choice choice = data.choice();
+        RestoreService.Plan source = data.source();
+        RestorePlan restore = restorePlan(source);
+        EtcdVersion version = restore.options().version();
+        DataTarget.Layout layout =
+                version.equals(cluster.version()) ? placed : cluster.layout(version, registry);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version, binaries.installer()));
@@ -281,47 +354,21 @@ public final class InPlacePlanner implements Closeable {
         if (view.answers().isEmpty() && !cluster.stored().backup().escrow().isEmpty()) {
             sources.outdatedStateNote(cluster).ifPresent(notes::add);
         }
-        // The age of a snapshot file's data is unknown. An undo returns to the start of the last
-        // restore.
-        var point = restore.point();
-        var time =
-                request.arguments().startsWith("file ")
-                                || (request.kind() == Request.Kind.UNDO && cluster.restoring())
-                        ? Instant.EPOCH
-                        : request.kind() == Request.Kind.UNDO
-                                ? record.inPlace().orElseThrow().at()
-                                : point.time()
-                                        .map(RevisionTime::notBefore)
-                                        .orElse(point.chain().base().manifest().takenAt());
-        notes.addAll(cluster.planFiles(Optional.of(time)));
+        notes.addAll(cluster.planFiles(Optional.of(dataTime(request, data))));
         if (cluster.restoring()) {
+            notes.add(unfinishedRestoreNote(report));
+        } else if (repeatsLastRestore(request, data)) {
             notes.add(
-                    ReplacementPlanner.mayHaveServed(record, report)
-                            ? "This replaces an unfinished restore. Its data is quarantined, and"
-                                    + " also backed up if its members have quorum."
-                            : "This replaces an unfinished restore. Writes to the old members since"
-                                    + " it began are in no backup, but they are quarantined for an"
-                                    + " undo.");
-        } else if (request.kind() == Request.Kind.RESTORE) {
-            record.inPlace()
-                    .filter(last -> last.request().equals(request))
-                    .filter(last ->
-                            !request.arguments().startsWith("time ")
-                                    || last.revision() == restore.point().revision())
-                    .ifPresent(last ->
-                            notes.add(
-                                    "The same restore began at %s and has finished. This runs it again."
-                                            .formatted(Text.time(last.at()))));
+                    "The same restore began at %s and has finished. This runs it again."
+                            .formatted(Text.time(lastReplacement().at())));
         }
         long revision = restore.point().revision();
         long served = ((RevisionBump.To) restore.options().bump()).served();
         long current = Math.max(view.revision(), backedUpRevision(cluster.handle()));
-        // The check is repeated if the restore starts over, when other hosts may be unreachable.
-        var command =
-                cluster.options()
-                        .command()
-                        .replaceAll(" --(override|reason)[ =]('[^']*'|\\\\.|[^ '])+", "");
-        var order = new DataReplacement.Order(request, command, layout, origin, revision, served);
+        String command = cluster.options().resumeCommand();
+        var order =
+                new DataReplacement.Order(
+                        request, command, layout, data.origin(), revision, served);
         return new InPlacePlan(
                 record.name(),
                 false,
@@ -334,8 +381,42 @@ public final class InPlacePlanner implements Closeable {
                 layout.unreachable(),
                 layout.steps(),
                 notes,
-                Optional.of(source.preview()).filter(_ -> choice.selected().isEmpty()),
+                data.named().isPresent() ? Optional.of(source.preview()) : Optional.empty(),
                 Optional.of(new Work(order, source, choice.from())));
+    }
+
+    /// Returns when the restored data was current, or [Instant#EPOCH] if that is unknown.
+    private Instant dataTime(Request request, SelectedData data) {
+        if (data.namedByFile()) {
+            return Instant.EPOCH;
+        }
+        if (request.kind() == Request.Kind.UNDO) {
+            // An undo returns to the start of the last restore.
+            return cluster.restoring() ? Instant.EPOCH : lastReplacement().at();
+        }
+        RestorePoint point = data.point();
+        Manifest base = point.chain().base().manifest();
+        return point.time().map(RevisionTime::notBefore).orElse(base.takenAt());
+    }
+
+    private String unfinishedRestoreNote(TargetReport report) {
+        if (ReplacementPlanner.mayHaveServed(cluster.record(), report)) {
+            return "This replaces an unfinished restore. Its data is quarantined, and"
+                    + " also backed up if its members have quorum.";
+        }
+        return "This replaces an unfinished restore. Writes to the old members since"
+                + " it began are in no backup, but they are quarantined for an"
+                + " undo.";
+    }
+
+    private boolean repeatsLastRestore(Request request, SelectedData data) {
+        if (request.kind() != Request.Kind.RESTORE || cluster.record().inPlace().isEmpty()) {
+            return false;
+        }
+        InPlace last = lastReplacement();
+        // A relative time can mean another revision than it did the last time.
+        boolean samePoint = !data.namedByTime() || last.revision() == data.point().revision();
+        return last.request().equals(request) && samePoint;
     }
 
     /// Finds or installs the etcd that prepares the data, so that a dry run fails if the restore
@@ -349,18 +430,6 @@ public final class InPlacePlanner implements Closeable {
         return Math.max(
                 ArchiveWatermark.read(cluster.state()).map(ArchiveWatermark::revision).orElse(0L),
                 LatestBackup.read(cluster.state()).map(LatestBackup::revision).orElse(0L));
-    }
-
-    /// Refuses a plan early that [#apply] would refuse only after it has prepared the data.
-    ///
-    /// @throws OperatorException if files of a kubeadm node lack the operator's consent
-    public void requireConsent() {
-        cluster.rebuild().ifPresent(ControlPlaneRebuild::requireConsent);
-    }
-
-    /// Runs the replacement, or resumes it.
-    public InPlaceResult apply(InPlacePlan confirmed) throws IOException, InterruptedException {
-        return run.apply(confirmed, work -> planFromBest(work.order().request(), work.from()));
     }
 
     @Override

@@ -2,176 +2,276 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
+import dev.quorate.app.restore.RestoreSources;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.SnapshotSource;
 import dev.quorate.restore.install.RestoreTool;
+import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
+import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.verify.RestoreVerification;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Carries out a confirmed [InPlacePlan], and backs up the states before and after it.
-record InPlaceRun(
-        InPlaceCluster cluster,
-        ClusterRegistry registry,
-        Repositories repositories,
-        ClusterBinaries binaries,
-        RestoreTool tool) {
+/// Restores a cluster in place: it replaces the data of all members with the source of a confirmed
+/// [InPlacePlan]. An undo and a [QuorumRecovery] differ only in the source that [InPlacePlanner]
+/// has chosen.
+///
+/// 1. Take the operation lock, and refuse if the record or the spec has changed since the plan.
+/// 2. If an unfinished restore has left the source's members running, stop them and compare the
+///    sources again. This applies only to an undo or a quorum recovery.
+/// 3. Build one snapshot file for the revision.
+/// 4. Stage the new data on the hosts, next to the old data. The old members keep serving.
+/// 5. If the cluster has quorum, hold a backup of its current state. Store the spec of the new
+///    members of a managed cluster.
+/// 6. Write the new incarnation, which identifies the new data, to the cluster record. **This is
+///    the point of no return.** It suspends automatic repair and archiving.
+/// 7. Stop the old members, quarantine their data, and move the staged data into place. Start the
+///    new members, compare them with the snapshot, and return the cluster to service.
+/// 8. Back up the restored cluster, and mark the record active.
+///
+/// A failure before step 6 leaves the old data in place. After step 6, nothing is rolled back: the
+/// same command resumes at the [Phase] that the hosts show, and `restore undo` is another restore,
+/// from the quarantined data or the held backup. The old data is never deleted. A backup that fails
+/// in step 5 or 8 is only a warning.
+public final class InPlaceRun {
     private static final String HOLD_REASON = "the state before an in-place restore";
 
-    /// Compares the sources of an undo or a quorum recovery again.
-    interface Replanner {
-        InPlacePlan plan(Work confirmed) throws IOException, InterruptedException;
+    private final InPlacePlanner planner;
+    private final InPlaceCluster cluster;
+    private final Cluster handle;
+    private final ProgressListener progress;
+    private final ClusterRegistry registry;
+    private final Repositories repositories;
+    private final ClusterBinaries binaries;
+    private final RestoreTool tool;
+
+    InPlaceRun(
+            InPlacePlanner planner,
+            ClusterRegistry registry,
+            Repositories repositories,
+            ClusterBinaries binaries,
+            RestoreTool tool) {
+        this.planner = planner;
+        this.cluster = planner.cluster();
+        this.handle = cluster.handle();
+        this.progress = cluster.progress();
+        this.registry = registry;
+        this.repositories = repositories;
+        this.binaries = binaries;
+        this.tool = tool;
     }
 
-    InPlaceResult apply(InPlacePlan confirmed, Replanner again)
-            throws IOException, InterruptedException {
-        var handle = cluster.handle();
-        var options = cluster.options();
-        EtcdBinaries etcd =
-                binaries.of(
-                        cluster.handle(),
-                        confirmed.work().map(Work::version).orElse(cluster.version()),
-                        cluster.progress());
-        try (var lock =
-                        handle.lock(
-                                Role.OPERATION,
-                                options.command(),
-                                options.caller().user(),
-                                options.timeouts().lock());
-                var _ = cluster.progress().resumable();
+    /// Refuses a plan early that [#apply] would refuse only after it has prepared the data.
+    ///
+    /// @throws OperatorException if files of a kubeadm node lack the operator's consent
+    public void requireConsent() {
+        cluster.rebuild().ifPresent(ControlPlaneRebuild::requireConsent);
+    }
+
+    /// Runs the restore, or resumes it.
+    ///
+    /// @throws OperatorException [ErrorCode#CONFLICT] if the cluster has changed since the plan, or
+    ///   the error of the step that failed
+    public InPlaceResult apply(InPlacePlan confirmed) throws IOException, InterruptedException {
+        EtcdBinaries etcd = binariesFor(confirmed);
+        try (HeldLock lock = takeOperationLock();
+                var _ = progress.resumable();
                 var source = new SnapshotSource(handle, etcd, tool)) {
-            if (!handle.record().equals(cluster.record())
-                    || !handle.spec().equals(cluster.stored())) {
-                throw DataReplacement.changed(handle.name());
-            }
+            requireUnchangedSincePlan();
             var replacement = new DataReplacement(handle.state(), cluster.target(), source, lock);
-            var stopped = false;
+            boolean mayBeStopped = false;
             try {
-                var plan = confirmed;
-                if (plan.work().isPresent()) {
-                    stopped = replacement.stopSource(plan.work().get().order().request());
-                    plan = stopped ? again.plan(plan.work().get()) : plan;
-                    if (plan.revision() < confirmed.revision()) {
-                        throw DataReplacement.changed(handle.name());
+                if (!confirmed.resumed()) {
+                    Work work = confirmed.work().orElseThrow();
+                    if (replacement.stopSource(work.request())) {
+                        mayBeStopped = true;
+                        work = compareSourcesAgain(work, confirmed.revision());
                     }
-                    begin(replacement, source, plan.work().orElseThrow());
+                    buildSnapshot(source, work);
+                    stageSaveAndCommit(replacement, source, work); // The point of no return.
                 }
-                stopped = true;
+                mayBeStopped = true;
                 return complete(replacement, source);
             } catch (OperatorException failed) {
-                if (source.verificationFailed() || failed.code() == ErrorCode.VERIFICATION_FAILED) {
-                    throw InPlaceErrors.unverified(failed, handle.record());
-                }
-                if (stopped && failed.code() != ErrorCode.QUORUM_LOST) {
-                    throw InPlaceErrors.unfinished(failed, handle.record());
-                }
-                throw cluster.withWrittenFiles(failed);
+                throw explain(failed, source, mayBeStopped);
             }
         }
     }
 
-    private void begin(DataReplacement replacement, SnapshotSource source, Work work)
+    /// Runs the steps after the point of no return. Each of them may be repeated.
+    private InPlaceResult complete(DataReplacement replacement, SnapshotSource source)
             throws IOException, InterruptedException {
-        var handle = cluster.handle();
-        var clock = cluster.handle().clock();
-        var restore = work.source().preview().inputs().plan();
-        var hosts =
-                work.order().layout().request().placements().stream()
-                        .flatMap(at -> cluster.spec().host(at.host()).stream());
-        try (var transfer = cluster.progress().transfer()) {
-            source.build(
-                    new SnapshotRebuilder(
-                            work.source().sources().source(restore.point().target()),
-                            restore,
-                            clock),
-                    hosts.toList(),
-                    transfer);
+        ClusterRecord record = handle.record();
+        InPlace committed = record.inPlace().orElseThrow();
+        Duration untilServing = swapStartAndVerify(replacement, committed);
+        Remedy remaining = cluster.target().conclude(record.restore());
+        backUpRestoredData(source, committed);
+        ClusterView view = cluster.observe();
+        dropLostHosts(view);
+        refreshRecoveryWindow();
+        replacement.finish();
+        return result(record, view, source.verification(), untilServing, remaining);
+    }
+
+    private EtcdBinaries binariesFor(InPlacePlan plan) throws IOException, InterruptedException {
+        EtcdVersion version = plan.work().map(Work::version).orElse(cluster.version());
+        return binaries.of(handle, version, progress);
+    }
+
+    private HeldLock takeOperationLock() throws IOException {
+        InPlacePlanner.Options options = cluster.options();
+        return handle.lock(
+                Role.OPERATION,
+                options.command(),
+                options.caller().user(),
+                options.timeouts().lock());
+    }
+
+    private void requireUnchangedSincePlan() throws IOException {
+        if (!handle.record().equals(cluster.record()) || !handle.spec().equals(cluster.stored())) {
+            throw DataReplacement.changed(handle.name());
         }
-        var staging = cluster.progress().task("Preparing the data of the new members");
+    }
+
+    /// The members may have accepted writes until they were stopped. The new plan may restore more
+    /// than the operator has confirmed, but never less.
+    private Work compareSourcesAgain(Work confirmed, long confirmedRevision)
+            throws IOException, InterruptedException {
+        InPlacePlan plan = planner.replan(confirmed);
+        if (plan.revision() < confirmedRevision) {
+            throw DataReplacement.changed(handle.name());
+        }
+        return plan.work().orElseThrow();
+    }
+
+    private void buildSnapshot(SnapshotSource source, Work work)
+            throws IOException, InterruptedException {
+        RestorePlan restore = work.restore();
+        RestoreSources backups = work.source().sources();
+        List<HostSpec> hosts =
+                work.members().stream()
+                        .flatMap(member -> cluster.spec().host(member.host()).stream())
+                        .toList();
+        try (var transfer = progress.transfer()) {
+            var rebuilder =
+                    new SnapshotRebuilder(
+                            backups.source(restore.point().target()), restore, handle.clock());
+            source.build(rebuilder, hosts, transfer);
+        }
+    }
+
+    /// [DataReplacement#begin] stages the data, calls back, and then writes the cluster record.
+    private void stageSaveAndCommit(DataReplacement replacement, SnapshotSource source, Work work)
+            throws IOException, InterruptedException {
+        ProgressListener.Scope staging = progress.task("Preparing the data of the new members");
+        DataReplacement.Saver beforeCommit =
+                served -> {
+                    staging.close();
+                    ClusterView view = cluster.observe();
+                    if (work.request().kind() == Request.Kind.RECOVERY) {
+                        cluster.requireNoQuorum(view, work.from());
+                    }
+                    Optional<String> saved = Optional.empty();
+                    if (served && QuorumStarter.hasQuorum(view)) {
+                        saved = saveCurrentState(view);
+                    }
+                    if (handle.can(Capability.PROVISION)) {
+                        storeNewSpec(
+                                work.restore(), source.binaries().version(), replacement.lock());
+                    }
+                    return saved;
+                };
         try {
-            replacement.begin(
-                    work.order(),
-                    served -> {
-                        staging.close();
-                        var view = cluster.observe();
-                        if (work.order().request().kind() == Request.Kind.RECOVERY) {
-                            cluster.requireNoQuorum(view, work.from());
-                        }
-                        var saved =
-                                served && QuorumStarter.hasQuorum(view)
-                                        ? save(view)
-                                        : Optional.<String>empty();
-                        if (handle.can(Capability.PROVISION)) {
-                            ManagedSpec spec = cluster.spec().requireManaged();
-                            Restorer.keepAccess(
-                                    handle, restore.point().chain().base().manifest(), clock);
-                            replacement.lock().check();
-                            registry.change(handle, spec.withVersion(source.binaries().version()));
-                        }
-                        return saved;
-                    },
-                    clock);
+            replacement.begin(work.order(), beforeCommit, handle.clock());
         } finally {
             staging.close();
         }
     }
 
-    private InPlaceResult complete(DataReplacement replacement, SnapshotSource source)
+    private void storeNewSpec(RestorePlan restore, EtcdVersion version, HeldLock lock)
             throws IOException, InterruptedException {
-        var handle = cluster.handle();
-        var progress = cluster.progress();
-        var clock = cluster.handle().clock();
-        var record = handle.record();
-        var last = record.inPlace().orElseThrow();
-        var begun = clock.instant();
-        var serving = new AtomicReference<>(begun);
-        var members =
-                replacement.run(phase ->
-                        serving.updateAndGet(
-                                time -> phase == Phase.VERIFY ? time : clock.instant()));
-        if (members.size() < last.placements().size()) {
+        ManagedSpec spec = cluster.spec().requireManaged();
+        Backup base = restore.point().chain().base();
+        Restorer.keepAccess(handle, base.manifest(), handle.clock());
+        lock.check();
+        registry.change(handle, spec.withVersion(version));
+    }
+
+    /// Runs the remaining phases, and returns the time until the cluster was back in service.
+    private Duration swapStartAndVerify(DataReplacement replacement, InPlace committed)
+            throws IOException, InterruptedException {
+        InstantSource clock = handle.clock();
+        Instant begun = clock.instant();
+        var servingAt = new AtomicReference<>(begun);
+        List<Placement> intact =
+                replacement.run(phase -> {
+                    if (phase != Phase.VERIFY) {
+                        servingAt.set(clock.instant());
+                    }
+                });
+        int planned = committed.placements().size();
+        if (intact.size() < planned) {
             progress.warning(
                     "only %d of the %d restored members are reachable and have their data"
-                            .formatted(members.size(), last.placements().size()));
+                            .formatted(intact.size(), planned));
         }
-        var remaining = cluster.target().conclude(record.restore());
-        // Without a backup in the new lineage, --latest would mean the data that was just replaced.
-        var installed = started(last.at()).flatMap(source::installed);
+        return Duration.between(begun, servingAt.get());
+    }
+
+    /// Without a backup in the new lineage, `--latest` would mean the data that was just replaced.
+    private void backUpRestoredData(SnapshotSource source, InPlace committed)
+            throws IOException, InterruptedException {
+        Optional<Installed> installed = started(committed.at()).flatMap(source::installed);
         var _ =
                 withBackups(
                         "cannot back up the restored cluster",
                         backups -> backUp(backups, installed));
-        var view = cluster.observe();
-        dropLostHosts(view);
+    }
+
+    private void refreshRecoveryWindow() throws IOException, InterruptedException {
         try {
             var _ = new InventoryService(repositories.stores(), handle).scan();
         } catch (OperatorException | IOException failed) {
@@ -179,49 +279,79 @@ record InPlaceRun(
                     "status shows the old recovery window until the daemon can list the"
                             + " backup store");
         }
-        replacement.finish();
-        var verified = source.verification();
+    }
+
+    private InPlaceResult result(
+            ClusterRecord record,
+            ClusterView view,
+            Optional<RestoreVerification> verified,
+            Duration untilServing,
+            Remedy remaining)
+            throws IOException {
+        InPlace committed = record.inPlace().orElseThrow();
+        Optional<Journal.Operation> lastRestore =
+                operations().reversed().stream()
+                        .filter(operation -> operation.kind().equals("restore"))
+                        .findFirst();
+        Optional<LineageId> lineage =
+                view.membership()
+                        .map(members -> LineageId.of(members.clusterId(), record.incarnation()));
         return new InPlaceResult(
                 handle.name(),
-                handle.state().journal().operations().reversed().stream()
-                        .filter(operation -> operation.kind().equals("restore"))
-                        .findFirst()
-                        .map(Journal.Operation::id),
-                view.membership()
-                        .map(list -> LineageId.of(list.clusterId(), record.incarnation()).text()),
-                last.revision(),
-                last.served(),
-                last.placements().size(),
+                lastRestore.map(Journal.Operation::id),
+                lineage.map(LineageId::text),
+                committed.revision(),
+                committed.served(),
+                committed.placements().size(),
                 verified.map(RestoreVerification::voters).orElse(0),
                 verified.map(RestoreVerification::keys),
                 verified.filter(RestoreVerification::matchesSnapshot).isPresent(),
-                last.previous().backup(),
-                // Otherwise the outage began before this command.
-                Optional.of(Duration.between(begun, serving.get()))
-                        .filter(_ ->
-                                !cluster.restoring()
-                                        && !cluster.rebuildsAllNodes()
-                                        && last.request().kind() != Request.Kind.RECOVERY),
+                committed.previous().backup(),
+                wasDownBefore(committed.request()) ? Optional.empty() : Optional.of(untilServing),
                 remaining);
+    }
+
+    private List<Journal.Operation> operations() throws IOException {
+        return handle.state().journal().operations();
+    }
+
+    /// Returns whether the outage began before this command, so that its length is unknown.
+    private boolean wasDownBefore(Request request) {
+        return cluster.restoring()
+                || cluster.rebuildsAllNodes()
+                || request.kind() == Request.Kind.RECOVERY;
+    }
+
+    /// Adds the state in which a failure has left the cluster, and the way to continue.
+    private OperatorException explain(
+            OperatorException failed, SnapshotSource source, boolean mayBeStopped)
+            throws IOException {
+        if (source.verificationFailed() || failed.code() == ErrorCode.VERIFICATION_FAILED) {
+            return InPlaceErrors.unverified(failed, handle.record());
+        }
+        if (mayBeStopped && failed.code() != ErrorCode.QUORUM_LOST) {
+            return InPlaceErrors.unfinished(failed, handle.record());
+        }
+        return cluster.withWrittenFiles(failed);
     }
 
     /// A host that the cluster has left stays in the spec while it is reachable, because an undo
     /// reads its quarantined data.
     private void dropLostHosts(ClusterView view) throws IOException {
-        var kept =
+        List<HostSpec> kept =
                 view.hosts().stream()
                         .filter(host -> host.reachable() || !host.spec().draining())
                         .map(HostView::spec)
                         .toList();
         if (kept.size() < view.hosts().size()) {
-            cluster.handle().write(cluster.handle().managedSpec().withHosts(kept));
+            handle.write(handle.managedSpec().withHosts(kept));
         }
     }
 
     /// Returns when the first restored member was about to start. The old members had stopped by
     /// then, so a backup with this time is later than all of their writes.
     private Optional<Instant> started(Instant begun) throws IOException {
-        return cluster.handle().state().journal().operations().stream()
+        return operations().stream()
                 .flatMap(operation -> operation.entries().stream())
                 .filter(entry -> entry.step().orElse(null) instanceof PlanStep.StartMember)
                 .map(JournalEntry::at)
@@ -230,19 +360,19 @@ record InPlaceRun(
     }
 
     /// Quorate never releases this hold, because the backup has writes that the restore discards.
-    private Optional<String> save(ClusterView view) throws IOException, InterruptedException {
-        var progress = cluster.progress();
+    private Optional<String> saveCurrentState(ClusterView view)
+            throws IOException, InterruptedException {
         return withBackups(
                 "cannot save the current state, so an undo depends on the quarantined data",
                 backups -> {
-                    var archived =
+                    Optional<String> archived =
                             RecoverySources.attempt(
                                     () -> holdArchived(backups, view),
                                     _ -> Optional.<String>empty());
                     if (archived.isPresent()) {
                         return archived.get();
                     }
-                    var id = backUp(backups, Optional.empty());
+                    String id = backUp(backups, Optional.empty());
                     backups.hold(id, HOLD_REASON);
                     progress.note(
                             "Saved the current state as backup %s, which is held until you release it"
@@ -253,31 +383,27 @@ record InPlaceRun(
 
     private Optional<String> holdArchived(BackupService backups, ClusterView view)
             throws IOException, InterruptedException {
-        var chain =
-                new ArchivedState(cluster.handle(), backups.scope(), cluster.progress()).find(view);
+        Optional<RestoreChain> chain =
+                new ArchivedState(handle, backups.scope(), progress).find(view);
 
         if (chain.isEmpty()) {
             return Optional.empty();
         }
-        var id = chain.get().base().id().toString();
-        if (!chain.get().base().held()) {
+        Backup base = chain.get().base();
+        String id = base.id().toString();
+        if (!base.held()) {
             backups.hold(id, HOLD_REASON);
         }
-        cluster.progress()
-                .note(
-                        "The current state (revision %d) can be restored from backup %s and the archive; that backup is held until you release it"
-                                .formatted(chain.get().revision(), id));
+        progress.note(
+                "The current state (revision %d) can be restored from backup %s and the archive; that backup is held until you release it"
+                        .formatted(chain.get().revision(), id));
         return Optional.of(id);
     }
 
     private String backUp(BackupService backups, Optional<Installed> installed)
             throws IOException, InterruptedException {
-        var options = cluster.options();
-        return backups.create(
-                        options.caller(),
-                        options.timeouts().operation(),
-                        cluster.progress(),
-                        installed)
+        InPlacePlanner.Options options = cluster.options();
+        return backups.create(options.caller(), options.timeouts().operation(), progress, installed)
                 .backup()
                 .id();
     }
@@ -289,18 +415,16 @@ record InPlaceRun(
     /// Only warns of a failure, because a broken backup store must not prevent a recovery.
     private Optional<String> withBackups(String warning, BackupAction action)
             throws IOException, InterruptedException {
-        try (var scope = repositories.openForWriting(cluster.handle().name(), Optional.empty())) {
-            return Optional.of(action.run(new BackupService(cluster.handle().clock(), scope)));
+        try (BackupScope scope = repositories.openForWriting(handle.name(), Optional.empty())) {
+            return Optional.of(action.run(new BackupService(handle.clock(), scope)));
         } catch (ClosedByInterruptException interrupted) {
             throw interrupted;
         } catch (OperatorException | IOException failed) {
-            cluster.progress()
-                    .warning(
-                            "%s: %s"
-                                    .formatted(
-                                            warning,
-                                            Text.printable(
-                                                    Errors.toOperatorException(failed).problem())));
+            progress.warning(
+                    "%s: %s"
+                            .formatted(
+                                    warning,
+                                    Text.printable(Errors.toOperatorException(failed).problem())));
             return Optional.empty();
         }
     }

@@ -37,8 +37,13 @@ public record InPlaceService(
             throws IOException, InterruptedException {
         ClusterRegistry registry = clusters.registry();
         InPlaceCluster opened = targets.open(cluster, options, progress);
-        var run = new InPlaceRun(opened, registry, repositories, binaries, tool);
-        return new InPlacePlanner(opened, registry, sources, binaries, run);
+        return new InPlacePlanner(opened, registry, sources, binaries);
+    }
+
+    /// Returns the run that applies a planner's plan. The planner must stay open until the run
+    /// ends.
+    public InPlaceRun runFor(InPlacePlanner planner) {
+        return new InPlaceRun(planner, clusters.registry(), repositories, binaries, tool);
     }
 
     /// Checks the preconditions of an in-place restore on the hosts, and changes nothing on them.
@@ -54,6 +59,7 @@ public record InPlaceService(
                 || !cluster.can(Capability.REPLACE_DATA)) {
             return false;
         }
+        String command = "restore run -c %s --latest --in-place".formatted(spec.name());
         var options =
                 new Options(
                         Optional.empty(),
@@ -63,7 +69,8 @@ public record InPlaceService(
                         new FileReview.Choice(Optional.empty(), Set.of()),
                         false,
                         Optional.empty(),
-                        "restore run -c %s --latest --in-place".formatted(spec.name()),
+                        command,
+                        command,
                         caller,
                         new Timeouts(Duration.ZERO, Duration.ZERO));
         var opened = targets.open(cluster, options, progress);

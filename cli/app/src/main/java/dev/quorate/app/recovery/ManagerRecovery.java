@@ -20,7 +20,10 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.EscrowArchive;
+import dev.quorate.backup.repository.NodeFiles;
+import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
@@ -39,12 +42,34 @@ import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Recovers the state of clusters from their escrows in a backup store.
+/// Recovers the state of clusters from their escrows in a backup store. An escrow is an encrypted
+/// and signed copy of a cluster's spec, record and keys. The recovery changes no member and no
+/// data.
+///
+/// [#plan] writes nothing. For each cluster in the store, it takes these steps, and skips the
+/// cluster if one fails:
+///
+/// 1. Refuse a name that already has state here, unless an interrupted recovery has left it.
+/// 2. Decrypt the escrow, and require a signer that the operator trusts.
+/// 3. Choose the spec: that of `cluster.json` if it is newer and has the same signer, or else that
+///    of the escrow.
+///
+/// [#apply] then recovers one cluster:
+///
+/// 4. Under the manager's lock, repeat step 1, mark the state as incomplete, and record the keys of
+///    unknown SSH hosts.
+/// 5. Install the keys and the spec, and write the cluster record last. **This is the point of no
+///    return:** other commands now see the cluster, and a rerun keeps the installed state.
+/// 6. On a kubeadm node, restore the missing etcd credentials from the control plane files.
+/// 7. Align a managed cluster's spec with the size and version of the running cluster, and upload a
+///    new escrow if the old one is outdated. Other differences become warnings.
+/// 8. Remove the mark. Until then, the same command continues an interrupted recovery.
 ///
 /// @param trusted the fingerprints of the clusters' signing keys
 public record ManagerRecovery(
@@ -68,7 +93,15 @@ public record ManagerRecovery(
             Escrow.Opened escrow,
             ClusterSpec escrowed,
             ClusterSpec spec,
-            Optional<ClusterManifest> later) {}
+            Optional<ClusterManifest> later) {
+        private EscrowArchive archive() {
+            return escrow.signed().archive();
+        }
+
+        private VerifyingKey signer() {
+            return escrow.signed().signer();
+        }
+    }
 
     /// @param failed whether the cluster's signer is trusted, and its escrow is unusable
     public record Skipped(String name, boolean failed, String problem, Remedy remedy) {}
@@ -90,21 +123,22 @@ public record ManagerRecovery(
     public Plan plan(@Nullable String name) throws IOException {
         var plan = new Plan(new ArrayList<>(), new ArrayList<>());
         var errors = new ArrayList<OperatorException>();
-        var directory = clusters.managerState();
-        try (var store = stores.open(address)) {
-            var names = store.folders().stream().filter(DnsLabel::isValid).toList();
-            for (var each : names.stream().filter(at -> name == null || at.equals(name)).toList()) {
+        ManagerState directory = clusters.managerState();
+        try (BackupStore store = stores.open(address)) {
+            List<String> names = store.folders().stream().filter(DnsLabel::isValid).toList();
+            for (String each :
+                    names.stream().filter(at -> name == null || at.equals(name)).toList()) {
                 var repository = BackupRepository.open(store, each);
                 // The store names this signer. It only selects the error and the exit code.
-                var wanted =
+                Optional<VerifyingKey> wanted =
                         repository.namedSigner().filter(key -> trusted.contains(key.fingerprint()));
                 try {
                     plan.clusters().add(candidate(directory, repository));
                 } catch (OperatorException e) {
-                    var unusable =
+                    boolean unusable =
                             e.code() != ErrorCode.CLUSTER_EXISTS
                                     && e.code() != ErrorCode.ESCROW_MISSING;
-                    var failed = wanted.isPresent() && unusable;
+                    boolean failed = wanted.isPresent() && unusable;
                     plan.skipped().add(new Skipped(each, failed, e.problem(), e.remedy()));
                     errors.add(wanted.isPresent() ? 0 : errors.size(), e);
                 }
@@ -116,9 +150,31 @@ public record ManagerRecovery(
         return plan;
     }
 
+    /// Writes a cluster's state, and aligns its spec with the running cluster.
+    public Recovered apply(Candidate candidate, ProgressListener progress)
+            throws IOException, InterruptedException {
+        String name = candidate.spec().name();
+        ManagerState directory = clusters.managerState();
+        StoredClusterState state = directory.newCluster(name);
+        var warnings = new ArrayList<String>();
+        try (var _ = directory.lock()) {
+            requireUnused(state);
+            markIncomplete(state);
+            trustHosts(candidate, state, warnings);
+            if (directory.cluster(name).isEmpty()) {
+                installState(candidate, state); // The point of no return.
+            }
+        }
+        restoreCredentials(candidate, progress);
+        warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
+        Optional<ClusterStatus> status = alignOrWarn(candidate, warnings, progress);
+        markComplete(state);
+        return result(candidate, directory.spec(state), warnings, status);
+    }
+
     private static OperatorException withOthers(List<OperatorException> errors) {
-        var first = errors.getFirst();
-        var problems = errors.stream().map(OperatorException::problem).toList();
+        OperatorException first = errors.getFirst();
+        List<String> problems = errors.stream().map(OperatorException::problem).toList();
         return first.withProblem(String.join("\n", problems));
     }
 
@@ -135,49 +191,66 @@ public record ManagerRecovery(
 
     private Candidate candidate(ManagerState directory, BackupRepository repository)
             throws IOException {
-        var name = repository.cluster();
+        String name = repository.cluster();
         requireUnused(directory.clusterDirectory(name));
-        if (!repository.escrow().exists()) {
-            List<String> store = address.arguments();
-            throw ErrorCode.ESCROW_MISSING.error(
-                    "there is no escrow of cluster \"%s\" in %s".formatted(name, address),
-                    Subcommand.CLUSTER_ADOPT
-                            .with(name, "--discover")
-                            .withAll(store)
-                            .with("--trust", "FINGERPRINT")
-                            .comment("if it was adopted: continues its backups")
-                            .then(
-                                    Subcommand.RESTORE_RUN
-                                            .on(name)
-                                            .with("--latest", "--as", "NEW_NAME", "-f", "SPEC")
-                                            .withAll(store)
-                                            .with("--trust", "FINGERPRINT", "--identity", "FILE")
-                                            .comment("if it was managed")));
-        }
-        var escrow = repository.escrow().open(identities, trusted);
-        var signed = escrow.signed();
+        Escrow.Opened escrow = openEscrow(repository);
         var reader = new SpecReader(directory.store());
-        var escrowed =
-                reader.readStored("escrow.age", signed.archive().text(EscrowArchive.SPEC))
-                        .orThrow();
-        var later =
-                repository.untrustedClusterManifest(signed.signer()).isPresent()
-                        ? Optional.<ClusterManifest>empty()
-                        : repository
-                                .clusterManifest()
-                                .filter(found ->
-                                        found.signatureStatus().isSignedBy(signed.signer()))
-                                .map(ClusterManifest.Found::manifest)
-                                .filter(found -> found.updatedAt().isAfter(signed.writtenAt()));
-        var spec =
+        EscrowArchive archive = escrow.signed().archive();
+        ClusterSpec escrowed =
+                reader.readStored("escrow.age", archive.text(EscrowArchive.SPEC)).orThrow();
+        Optional<ClusterManifest> later = newerManifest(repository, escrow.signed());
+        ClusterSpec newest =
                 later.map(found -> reader.readStored("cluster.json", found.spec()).orThrow())
                         .orElse(escrowed)
                         .withEndpointsHook(escrowed.endpointsHook());
-        var configured =
-                spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
-        spec = configured.equals(address.asOf(Optional.empty())) ? spec : spec.withStore(address);
+        ClusterSpec spec = withGivenStore(newest, directory);
         directory.sharing().requireSafe(spec);
         return new Candidate(escrow, escrowed, spec, later);
+    }
+
+    private Escrow.Opened openEscrow(BackupRepository repository) throws IOException {
+        String name = repository.cluster();
+        if (!repository.escrow().exists()) {
+            throw ErrorCode.ESCROW_MISSING.error(
+                    "there is no escrow of cluster \"%s\" in %s".formatted(name, address),
+                    adoptAgain(name).then(restoreAsNewCluster(name)));
+        }
+        return repository.escrow().open(identities, trusted);
+    }
+
+    private Remedy adoptAgain(String name) {
+        return Subcommand.CLUSTER_ADOPT
+                .with(name, "--discover")
+                .withAll(address.arguments())
+                .with("--trust", "FINGERPRINT")
+                .comment("if it was adopted: continues its backups");
+    }
+
+    private Remedy restoreAsNewCluster(String name) {
+        return Subcommand.RESTORE_RUN
+                .on(name)
+                .with("--latest", "--as", "NEW_NAME", "-f", "SPEC")
+                .withAll(address.arguments())
+                .with("--trust", "FINGERPRINT", "--identity", "FILE")
+                .comment("if it was managed");
+    }
+
+    private static Optional<ClusterManifest> newerManifest(
+            BackupRepository repository, EscrowArchive.Signed escrow) throws IOException {
+        if (repository.untrustedClusterManifest(escrow.signer()).isPresent()) {
+            return Optional.empty();
+        }
+        return repository
+                .clusterManifest()
+                .filter(found -> found.signatureStatus().isSignedBy(escrow.signer()))
+                .map(ClusterManifest.Found::manifest)
+                .filter(found -> found.updatedAt().isAfter(escrow.writtenAt()));
+    }
+
+    private ClusterSpec withGivenStore(ClusterSpec spec, ManagerState directory) {
+        StoreAddress configured =
+                spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
+        return configured.equals(address.asOf(Optional.empty())) ? spec : spec.withStore(address);
     }
 
     private static void requireUnused(StoredClusterState state) throws IOException {
@@ -200,65 +273,48 @@ public record ManagerRecovery(
         return result(candidate, candidate.spec(), List.of(), Optional.empty());
     }
 
-    /// Writes a cluster's state, and aligns its spec with the running cluster.
-    public Recovered apply(Candidate candidate, ProgressListener progress)
-            throws IOException, InterruptedException {
-        var name = candidate.spec().name();
-        var directory = clusters.managerState();
-        var state = directory.newCluster(name);
-        var warnings = new ArrayList<String>();
-        try (var _ = directory.lock()) {
-            requireUnused(state);
-            state.store().write(state.key(INCOMPLETE), new byte[0], StateStore.Durability.SYNC);
-            trustHosts(candidate, state, warnings);
-            if (directory.cluster(name).isEmpty()) {
-                candidate
-                        .escrow()
-                        .signed()
-                        .archive()
-                        .install(
-                                state,
-                                () -> {
-                                    state.write(candidate.spec());
-                                    candidate.escrow().recordIn(state, candidate.spec(), false);
-                                });
-                var current = candidate.spec().equals(candidate.escrowed());
-                candidate.escrow().recordIn(state, candidate.spec(), current);
-            }
-        }
-        restoreCredentials(candidate, progress);
-        warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
-        var status = Optional.<ClusterStatus>empty();
-        try (var _ = progress.task("Checking cluster " + name)) {
-            status = Optional.of(align(candidate, warnings, progress));
-        } catch (OperatorException failed) {
-            warnings.add("cannot show the status: " + failed.problem());
-        }
+    private static void markIncomplete(StoredClusterState state) throws IOException {
+        state.store().write(state.key(INCOMPLETE), new byte[0], StateStore.Durability.SYNC);
+    }
+
+    private static void markComplete(StoredClusterState state) throws IOException {
         state.store().delete(state.key(INCOMPLETE));
-        return result(candidate, directory.spec(state), warnings, status);
+    }
+
+    private static void installState(Candidate candidate, StoredClusterState state)
+            throws IOException, InterruptedException {
+        Escrow.Opened escrow = candidate.escrow();
+        ClusterSpec spec = candidate.spec();
+        StateStore.FileChange beforeRecord =
+                () -> {
+                    state.write(spec);
+                    escrow.recordIn(state, spec, false);
+                };
+        candidate.archive().install(state, beforeRecord);
+        boolean escrowIsCurrent = spec.equals(candidate.escrowed());
+        escrow.recordIn(state, spec, escrowIsCurrent);
     }
 
     /// A manager on a kubeadm node uses that node's own etcd certificates, and cannot open the
     /// cluster without them. Files that exist are left alone.
     private void restoreCredentials(Candidate candidate, ProgressListener progress)
             throws IOException {
-        var spec = candidate.spec();
-        var local = spec.accessibleHosts().stream().filter(HostSpec::local).findFirst();
+        ClusterSpec spec = candidate.spec();
+        Optional<HostSpec> local =
+                spec.accessibleHosts().stream().filter(HostSpec::local).findFirst();
         if (local.isEmpty() || !ControlPlaneBackup.enabled(spec)) {
             return;
         }
-        try (var store = stores.open(address)) {
-            var saved = BackupRepository.open(store, spec.name()).controlPlaneFiles();
-            var version =
-                    ControlPlaneFiles.newest(
-                                    saved.versions(candidate.escrow().signed().signer()),
-                                    local.get().name())
+        try (BackupStore store = stores.open(address)) {
+            ControlPlaneFiles saved = BackupRepository.open(store, spec.name()).controlPlaneFiles();
+            Optional<ControlPlaneFiles.Version> version =
+                    ControlPlaneFiles.newest(saved.versions(candidate.signer()), local.get().name())
                             .filter(at -> at.opensWith(identities));
             if (version.isEmpty()) {
                 return;
             }
-            var files = version.get().open(identities);
-            for (var file : EscrowDifferences.missing(spec)) {
+            NodeFiles files = version.get().open(identities);
+            for (Path file : EscrowDifferences.missing(spec)) {
                 var entry = files.entries().get(file.toString());
                 if (entry != null) {
                     Files.createDirectories(file.resolveSibling(""));
@@ -269,15 +325,28 @@ public record ManagerRecovery(
         }
     }
 
+    /// The state is recovered even if the cluster cannot be checked.
+    private Optional<ClusterStatus> alignOrWarn(
+            Candidate candidate, List<String> warnings, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var _ = progress.task("Checking cluster " + candidate.spec().name())) {
+            return Optional.of(align(candidate, warnings, progress));
+        } catch (OperatorException failed) {
+            warnings.add("cannot show the status: " + failed.problem());
+            return Optional.empty();
+        }
+    }
+
     private ClusterStatus align(
             Candidate candidate, List<String> warnings, ProgressListener progress)
             throws IOException, InterruptedException {
-        var directory = clusters.managerState();
-        try (var cluster = clusters.open(candidate.spec().name());
+        ManagerState directory = clusters.managerState();
+        try (Cluster cluster = clusters.open(candidate.spec().name());
                 var store = ClusterStore.open(stores, cluster, address.time().map(_ -> address))) {
-            var signed = candidate.escrow().signed();
-            if (store.repository().escrow().newest(signed.signer(), cluster.record().createdAt())
-                    > signed.sequence()) {
+            EscrowArchive.Signed signed = candidate.escrow().signed();
+            Escrow escrow = store.repository().escrow();
+            long newestSequence = escrow.newest(signed.signer(), cluster.record().createdAt());
+            if (newestSequence > signed.sequence()) {
                 warnings.add(
                         "escrow.age was replaced with an older copy; look for a newer version in"
                                 + " the store");
@@ -289,10 +358,10 @@ public record ManagerRecovery(
             } else {
                 new InventoryService(stores, cluster).scan();
             }
-            var seen = statuses.status(cluster.name(), Cluster.PROBE_TIMEOUT);
+            ClusterStatus seen = statuses.status(cluster.name(), Cluster.PROBE_TIMEOUT);
             var differences = new EscrowDifferences(cluster, seen);
             warnings.addAll(differences.warnings(candidate.later()));
-            var aligned = differences.alignedSpec();
+            ClusterSpec aligned = differences.alignedSpec();
             if (!aligned.equals(seen.spec())) {
                 cluster.write(aligned);
             } else if (!seen.has(Condition.Reason.ESCROW_OUTDATED)) {
@@ -310,7 +379,7 @@ public record ManagerRecovery(
             ClusterSpec spec,
             List<String> warnings,
             Optional<ClusterStatus> status) {
-        var changes = SpecDiff.between(from.escrowed(), spec);
+        List<SpecDiff.Change> changes = SpecDiff.between(from.escrowed(), spec);
         return new Recovered(
                 spec.name(), from.escrow().signed().writtenAt(), changes, warnings, status);
     }
@@ -319,10 +388,10 @@ public record ManagerRecovery(
     private static void trustHosts(
             Candidate candidate, StoredClusterState state, List<String> warnings)
             throws IOException, InterruptedException {
-        var store = state.store();
+        StateStore store = state.store();
         for (var each : Escrow.connections(state, candidate.spec()).entrySet()) {
-            var lines = candidate.escrow().signed().archive().text(each.getKey());
-            var file = each.getValue().knownHosts();
+            String lines = candidate.archive().text(each.getKey());
+            Path file = each.getValue().knownHosts();
             if (lines.isEmpty() || !HostKey.recorded(each.getValue()).isEmpty()) {
                 continue;
             }

@@ -52,6 +52,9 @@ record RecoverySources(
             Optional<RecoverySource> selected,
             Optional<String> from,
             boolean majority) {
+        /// For a restore, whose source the operator has named.
+        static final Choice NONE = new Choice(List.of(), Optional.empty(), Optional.empty(), false);
+
         long highestRevision() {
             return sources.stream()
                     .flatMap(source -> source.revision().stream())
@@ -155,31 +158,34 @@ record RecoverySources(
                                 ? Remedy.check(
                                         "run the same command with a usable source, or without"
                                                 + " --from")
-                                : sources.stream()
-                                        .filter(source -> source.revision().isPresent())
-                                        .map(source ->
-                                                Subcommand.DR_RECOVER_QUORUM
-                                                        .on(cluster.handle().name())
-                                                        .with("--from", source.name(), "--dry-run")
-                                                        .comment("shows what is lost"))
-                                        .collect(Remedy.inOrder())
-                                        .then(
-                                                Subcommand.BACKUP_WINDOW
-                                                        .on(cluster.handle().name())
-                                                        .comment(
-                                                                "checks the store, and shows older"
-                                                                        + " data"))
-                                        .then(
-                                                Subcommand.RESTORE_RUN
-                                                        .on(cluster.handle().name())
-                                                        .with("--latest", "--in-place")
-                                                        .comment("if there is older data"))
-                                        .then(
-                                                Subcommand.RESTORE_RUN
-                                                        .on(cluster.handle().name())
-                                                        .with("--from-file", "FILE", "--in-place")
-                                                        .comment("if you have a snapshot file")))
+                                : lastResorts(sources))
                 .as(from.isPresent() ? Failure.BAD_INPUT : Failure.TARGET_UNREACHABLE);
+    }
+
+    private Remedy lastResorts(List<RecoverySource> sources) {
+        String name = cluster.handle().name();
+        Remedy damagedSources =
+                sources.stream()
+                        .filter(source -> source.revision().isPresent())
+                        .map(source ->
+                                Subcommand.DR_RECOVER_QUORUM
+                                        .on(name)
+                                        .with("--from", source.name(), "--dry-run")
+                                        .comment("shows what is lost"))
+                        .collect(Remedy.inOrder());
+        Remedy checkStore =
+                Subcommand.BACKUP_WINDOW.on(name).comment("checks the store, and shows older data");
+        Remedy olderData =
+                Subcommand.RESTORE_RUN
+                        .on(name)
+                        .with("--latest", "--in-place")
+                        .comment("if there is older data");
+        Remedy snapshotFile =
+                Subcommand.RESTORE_RUN
+                        .on(name)
+                        .with("--from-file", "FILE", "--in-place")
+                        .comment("if you have a snapshot file");
+        return damagedSources.then(checkStore).then(olderData).then(snapshotFile);
     }
 
     /// Marks a member that the daemon has found to differ. Its data can still be structurally

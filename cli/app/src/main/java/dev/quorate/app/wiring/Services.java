@@ -41,6 +41,7 @@ import dev.quorate.app.recovery.DataTargets;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.recovery.ManagerRecovery;
+import dev.quorate.app.recovery.QuorumRecovery;
 import dev.quorate.app.recovery.QuorumStarter;
 import dev.quorate.app.recovery.SourcePlanner;
 import dev.quorate.app.rescue.RescueService;
@@ -281,9 +282,10 @@ public final class Services {
         return new QuarantineService(clock());
     }
 
-    public QuorumStarter quorumStarter(
+    public QuorumRecovery quorumRecovery(
             Cluster cluster, InPlacePlanner planner, ProgressListener progress) {
-        return new QuorumStarter(changes(), members(), cluster, planner.nodes(), progress);
+        var starter = new QuorumStarter(changes(), members(), cluster, planner.nodes(), progress);
+        return new QuorumRecovery(planner, starter);
     }
 
     public RestoreService restores(BackupScope scope) {

@@ -1,0 +1,94 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.app.cluster.ChangeResult;
+import dev.quorate.manager.spec.Capability;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// Recovers a cluster that has lost quorum, and loses as few writes as possible.
+///
+/// 1. Start the stopped members whose data is intact, and wait for an election ([QuorumStarter]).
+///    If that restores quorum, the recovery ends here and replaces no data.
+/// 2. If an unfinished restore can be resumed, plan that instead of steps 3 to 5, because it loses
+///    nothing more.
+/// 3. Refuse if the cluster has quorum or may have it ([InPlaceCluster#requireNoQuorum]), or if a
+///    member cannot be stopped. The operator can override the latter for unreachable hosts.
+/// 4. Copy the data of each surviving member to this machine, and rescue a snapshot from each copy
+///    ([Survivors]). Find the last revision in the backups and the archive ([RecoverySources]).
+/// 5. Select the source that the operator has named, or else the one without a known problem that
+///    has the highest revision. At the same revision, a member is preferred to the backups.
+/// 6. After the operator has confirmed the plan, [InPlaceRun] restores that source on all members,
+///    including the survivors. Their old data is quarantined. Writes that the source lacks are
+///    lost.
+///
+/// This class runs steps 1 to 5, which replace no data. **The point of no return** is in step 6:
+/// the run stages the data, checks again that quorum has not returned, and then writes the new
+/// incarnation to the cluster record. After that write, the same command resumes the recovery.
+public final class QuorumRecovery {
+    private final InPlacePlanner planner;
+    private final InPlaceCluster cluster;
+    private final QuorumStarter starter;
+
+    public QuorumRecovery(InPlacePlanner planner, QuorumStarter starter) {
+        this.planner = planner;
+        this.cluster = planner.cluster();
+        this.starter = starter;
+    }
+
+    /// The result of [#restartOrPlan].
+    public sealed interface Attempt {}
+
+    /// Starting the intact members has restored quorum.
+    public record QuorumRestored(ChangeResult result) implements Attempt {}
+
+    /// The data must be replaced. The caller has the plan confirmed, and passes it to [InPlaceRun].
+    public record ReplacementNeeded(InPlacePlan plan) implements Attempt {}
+
+    /// Restores quorum by starting members, or else plans the replacement of the data.
+    ///
+    /// @param from a member or [RecoverySource#BACKUP]; empty for the source that loses least
+    /// @param dryRun whether to only name the members that would be started
+    /// @throws OperatorException if the cluster has quorum, a member cannot be stopped, or no
+    ///   source is usable
+    public Attempt restartOrPlan(Optional<String> from, boolean dryRun)
+            throws IOException, InterruptedException {
+        boolean restart = mayRestart(from);
+        if (restart && dryRun) {
+            announceRestart();
+        } else if (restart) {
+            Optional<ChangeResult> restored = startIntactMembers();
+            if (restored.isPresent()) {
+                return new QuorumRestored(restored.get());
+            }
+        }
+        return new ReplacementNeeded(planner.planRecovery(from));
+    }
+
+    private boolean mayRestart(Optional<String> from) {
+        boolean movesToOtherHosts = cluster.options().specFile().isPresent();
+        if (cluster.restoring() || movesToOtherHosts) {
+            return false;
+        }
+        // Members of an adopted cluster that have started empty would overwrite the log of the
+        // named one.
+        return from.isEmpty() || cluster.handle().can(Capability.GUARD_HISTORY);
+    }
+
+    private void announceRestart() throws IOException, InterruptedException {
+        List<String> intact = starter.intactMembers();
+        if (!intact.isEmpty()) {
+            cluster.progress()
+                    .note(
+                            "Would first start %s. This plan applies only if that does not restore quorum."
+                                    .formatted(String.join(", ", intact)));
+        }
+    }
+
+    /// Returns a result only if members were started, and the cluster has quorum again.
+    private Optional<ChangeResult> startIntactMembers() throws IOException, InterruptedException {
+        InPlacePlanner.Options options = cluster.options();
+        return starter.start(options.caller(), options.timeouts());
+    }
+}
