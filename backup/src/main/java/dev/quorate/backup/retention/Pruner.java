@@ -69,8 +69,9 @@ import java.util.stream.Collectors;
 ///    of no return:** their absence is no longer reported as a loss.
 /// 7. Delete the backups and then the segments, oldest first, and last the incomplete uploads.
 ///
-/// The check of step 4 is repeated throughout step 7, because listings can be stale and an earlier
-/// run may have been interrupted. The next run plans again, and removes the rest.
+/// The check of step 4 is repeated while backups and segments are deleted, because listings can be
+/// stale and an earlier run may have been interrupted. The next run plans again, and removes the
+/// rest.
 ///
 /// [#executeConfirmed] removes no more than an operator has confirmed. [#run] needs no operator,
 /// and therefore performs only the oldest part of a large plan.

@@ -412,7 +412,7 @@ public record AdoptionService(
     }
 
     private static void checkWriteAccess(BackupStore store, ProgressListener progress)
-            throws IOException {
+            throws IOException, InterruptedException {
         store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);
         try {
             store.delete(ACCESS_CHECK);

@@ -42,7 +42,7 @@ public record InPlaceService(
 
     /// Returns the run that applies a planner's plan. The planner must stay open until the run
     /// ends.
-    public InPlaceRun runFor(InPlacePlanner planner) {
+    public InPlaceRun runFor(InPlacePlanner planner) throws IOException {
         return new InPlaceRun(planner, clusters.registry(), repositories, binaries, tool);
     }
 

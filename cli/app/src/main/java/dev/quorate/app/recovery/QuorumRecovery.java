@@ -10,7 +10,8 @@ import java.util.Optional;
 /// Recovers a cluster that has lost quorum, and loses as few writes as possible.
 ///
 /// 1. Start the stopped members whose data is intact, and wait for an election ([QuorumStarter]).
-///    If that restores quorum, the recovery ends here and replaces no data.
+///    If that restores quorum, the recovery ends here and replaces no data. [#mayRestart] has the
+///    cases that skip this step.
 /// 2. If an unfinished restore can be resumed, plan that instead of steps 3 to 5, because it loses
 ///    nothing more.
 /// 3. Refuse if the cluster has quorum or may have it ([InPlaceCluster#requireNoQuorum]), or if a
