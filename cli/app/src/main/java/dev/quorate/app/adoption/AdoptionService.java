@@ -194,11 +194,12 @@ public record AdoptionService(
             List<String> trust,
             ProgressListener progress)
             throws IOException, InterruptedException {
+        ClusterRegistry registry = clusters.registry();
         Optional<Takeover> takeover = findTakeover(requested, trust, progress);
-        Optional<ClusterSpec> registered = clusters.registry().adoptedSpec(requested.name());
-        ClusterSpec spec = withInheritedSettings(requested, takeover, registered, trust);
+        Optional<ClusterSpec> registered = registry.adoptedSpec(requested.name());
+        ClusterSpec spec = withInheritedSettings(registry, requested, takeover, registered, trust);
         takeover.ifPresent(found -> found.requireEncryption(spec));
-        requireUsableName(spec, takeover.isPresent(), registered);
+        requireUsableName(registry, spec, takeover.isPresent(), registered);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
             etcd = connect(spec.requireExternal(), secrets);
@@ -242,7 +243,8 @@ public record AdoptionService(
         return checkStore(requested, trust, /* write= */ false, progress);
     }
 
-    private ClusterSpec withInheritedSettings(
+    private static ClusterSpec withInheritedSettings(
+            ClusterRegistry registry,
             ClusterSpec requested,
             Optional<Takeover> takeover,
             Optional<ClusterSpec> registered,
@@ -257,13 +259,15 @@ public record AdoptionService(
             earlier = registered;
         }
         return earlier.map(found -> Takeover.inherit(requested, found.backup()))
-                .orElse(clusters.registry().withDefaultStore(requested));
+                .orElse(registry.withDefaultStore(requested));
     }
 
-    private void requireUsableName(
-            ClusterSpec spec, boolean takesOver, Optional<ClusterSpec> registered)
+    private static void requireUsableName(
+            ClusterRegistry registry,
+            ClusterSpec spec,
+            boolean takesOver,
+            Optional<ClusterSpec> registered)
             throws IOException {
-        ClusterRegistry registry = clusters.registry();
         Optional<StoreAddress> store = spec.backup().store();
         boolean replacesRegistration =
                 takesOver

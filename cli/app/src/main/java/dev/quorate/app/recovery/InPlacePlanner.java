@@ -155,6 +155,10 @@ public final class InPlacePlanner implements Closeable {
         return cluster;
     }
 
+    ClusterRegistry registry() {
+        return registry;
+    }
+
     /// Returns the nodes of an external cluster.
     public Optional<Nodes> nodes() {
         return cluster.nodes();

@@ -42,8 +42,8 @@ public record InPlaceService(
 
     /// Returns the run that applies a planner's plan. The planner must stay open until the run
     /// ends.
-    public InPlaceRun runFor(InPlacePlanner planner) throws IOException {
-        return new InPlaceRun(planner, clusters.registry(), repositories, binaries, tool);
+    public InPlaceRun runFor(InPlacePlanner planner) {
+        return new InPlaceRun(planner, planner.registry(), repositories, binaries, tool);
     }
 
     /// Checks the preconditions of an in-place restore on the hosts, and changes nothing on them.
