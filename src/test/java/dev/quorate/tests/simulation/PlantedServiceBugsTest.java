@@ -88,7 +88,7 @@ class PlantedServiceBugsTest {
                             "outdatedSpecNeitherRemovesMembersNorDowngrades"),
                     new Bug(
                             "status/Diagnoser",
-                            "incomplete.map(each -> each.remedy().text())",
+                            "incomplete.map(Refuse::remedy)",
                             "Optional.empty()",
                             GameDaySimulationTest.class,
                             "regressionSeedsPass"),
@@ -112,7 +112,7 @@ class PlantedServiceBugsTest {
                             "starvedManagerSaysSoAndReportsNoOutage"),
                     new Bug(
                             "status/rules/AutomationRules",
-                            "DaemonState.STOPPED && protects",
+                            "DaemonState.STOPPED && archives",
                             "null",
                             StatusScenariosTest.class,
                             "rollbackWhileTheDaemonWasStoppedIsNeverHealthy"));
