@@ -7,8 +7,8 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.recovery.InPlacePlan;
-import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceResult;
+import dev.quorate.app.recovery.InPlaceRun;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -48,14 +48,14 @@ final class InPlaceFlow extends InPlaceOptions {
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
     ///
     /// @param recovery whether the cluster had lost quorum, so that an undo is no way back
-    int execute(InPlacePlanner planner, InPlacePlan plan, boolean recovery, Terminal terminal)
+    int execute(InPlaceRun run, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
         if (change.dryRun) {
             printDryRun(plan, output.format, terminal, terminal::note);
             return ExitCode.DONE;
         }
         lines(plan).forEach(terminal::note);
-        planner.requireConsent();
+        run.requireConsent();
         terminal.confirmByName(
                 change,
                 confirm,
@@ -65,7 +65,7 @@ final class InPlaceFlow extends InPlaceOptions {
                                 : "This stops cluster \"%s\" and replaces its data. The current"
                                         + " data is quarantined, not deleted.")
                         .formatted(plan.cluster()));
-        var result = planner.apply(plan);
+        var result = run.apply(plan);
         terminal.print(result, output.format, _ -> print(result, recovery, terminal));
         return ExitCode.DONE;
     }

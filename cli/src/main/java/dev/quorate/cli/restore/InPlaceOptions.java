@@ -61,6 +61,7 @@ class InPlaceOptions {
                                 skip,
                                 Optional.ofNullable(specFile),
                                 terminal.arguments(),
+                                terminal.argumentsWithout(OverrideOptions.NAMES),
                                 caller,
                                 timeouts()),
                         terminal);

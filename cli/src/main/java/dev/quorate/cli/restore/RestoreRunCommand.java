@@ -44,7 +44,10 @@ public final class RestoreRunCommand extends TargetCommand {
         rejectOptionsOfOtherDestinations();
         if (inPlace) {
             return planInPlace(
-                    flow, (planner, plan, _) -> flow.execute(planner, plan, false, terminal()));
+                    flow,
+                    (planner, plan, _) ->
+                            flow.execute(
+                                    services().inPlace().runFor(planner), plan, false, terminal()));
         }
         return restoreElsewhere(flow.store, flow.change, flow.output);
     }
