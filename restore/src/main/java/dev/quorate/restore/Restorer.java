@@ -24,7 +24,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.IOException;
@@ -38,7 +38,8 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /// Restores a point in time into a new cluster. After an interruption, the same call resumes.
-public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clock, Tools tools) {
+public record Restorer(
+        RestoreRepository source, RestorePlan plan, InstantSource clock, Tools tools) {
     /// The parts that need real etcd programs, which tests replace.
     ///
     /// @param writer creates member data directories from a snapshot
@@ -48,7 +49,7 @@ public record Restorer(RestoreSource source, RestorePlan plan, InstantSource clo
         static final Tools OFFICIAL = new Tools(EtcdutlRestore::new, RestoreVerifier::new);
     }
 
-    public Restorer(RestoreSource source, RestorePlan plan, InstantSource clock) {
+    public Restorer(RestoreRepository source, RestorePlan plan, InstantSource clock) {
         this(source, plan, clock, Tools.OFFICIAL);
     }
 

@@ -3,7 +3,7 @@ package dev.quorate.restore;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
 
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.List;
 
 /// Fetches the inputs of a plan and writes the snapshot file. This is all of a restore to a file,
 /// and the first half of a restore into a cluster.
-public record SnapshotRebuilder(RestoreSource source, RestorePlan plan, InstantSource clock) {
+public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, InstantSource clock) {
     /// Allows for overhead and for pages that are not full.
     private static final double SPARE = 1.2;
 

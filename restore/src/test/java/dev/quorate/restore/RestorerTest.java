@@ -26,7 +26,7 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.RevisionBump;
 import dev.quorate.restore.verify.RestoreVerifier;
 
@@ -132,8 +132,8 @@ class RestorerTest {
                 .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(code));
     }
 
-    private RestoreSource archive() throws IOException {
-        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalog());
+    private RestoreRepository archive() throws IOException {
+        return new RestoreRepository(shelf.backups(), shelf.log(), shelf.log().catalog());
     }
 
     private EtcdBinaries binaries() {

@@ -55,7 +55,7 @@ class ArchitectureRulesTest {
                     planted(
                             "objects are read inside the guard",
                             "dev.quorate.restore.Scan",
-                            "class Scan { dev.quorate.backup.kubernetes.StoredObject o;"
+                            "class Scan { dev.quorate.backup.kubernetes.DecodedObject o;"
                                     + " void rule() { o.json(); } void scan() { rule(); } }"),
                     planted(
                             "core services do not use features",
@@ -220,7 +220,7 @@ class ArchitectureRulesTest {
             List.of(
                     planted(
                             "",
-                            "dev.quorate.backup.kubernetes.StoredObject",
+                            "dev.quorate.backup.kubernetes.DecodedObject",
                             "public record StoredObject(Object json, String kind) {}"),
                     planted("", "dev.quorate.restore.Target", "public class Target {}"),
                     planted(

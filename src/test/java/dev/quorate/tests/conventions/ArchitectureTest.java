@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,6 +44,17 @@ class ArchitectureTest {
                         candidate.getSource().stream()
                                 .noneMatch(source ->
                                         source.getUri().getPath().contains("/test-classes/")));
+    }
+
+    @Test
+    void noTwoSourceFilesOfTheProductShareAName() {
+        assertThat(Repository.current().sources())
+                .filteredOn(file ->
+                        file.toString().contains("/src/main/")
+                                && !file.endsWith("package-info.java"))
+                .extracting(Path::getFileName)
+                .isNotEmpty()
+                .doesNotHaveDuplicates();
     }
 
     static Set<String> productRules() {

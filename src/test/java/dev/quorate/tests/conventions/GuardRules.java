@@ -95,7 +95,7 @@ final class GuardRules {
     static ArchRule objectsAreReadInsideTheGuard() {
         return classes()
                 .that()
-                .haveFullyQualifiedName("dev.quorate.backup.kubernetes.StoredObject")
+                .haveFullyQualifiedName("dev.quorate.backup.kubernetes.DecodedObject")
                 .should(
                         new ArchCondition<>("be read only inside ObjectGuard") {
                             @Override

@@ -23,7 +23,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -335,9 +335,9 @@ final class RestoreFixture implements AutoCloseable {
     }
 
     /// Opens the backups and the archive as a restore source.
-    RestoreSource archived() throws IOException {
+    RestoreRepository archived() throws IOException {
         var log = ChangeLog.open(store, "dev", cluster.pki().signer().verifyingKey());
-        return new RestoreSource(BackupRepository.open(store, "dev"), log, log.catalog());
+        return new RestoreRepository(BackupRepository.open(store, "dev"), log, log.catalog());
     }
 
     /// Returns the segment file that contains a revision.

@@ -63,13 +63,13 @@ class PlantedServiceBugsTest {
                             RecoveryScenariosTest.class,
                             "wrongDataIsReportedAndUndone"),
                     new Bug(
-                            "recovery/RecoverySources",
+                            "recovery/RecoverySourceSelector",
                             "survivors.fetch(copy, bytes);",
                             "",
                             RecoveryScenariosTest.class,
                             "survivorThatIsAheadOfTheBackupsIsChosen"),
                     new Bug(
-                            "recovery/RecoverySources",
+                            "recovery/RecoverySourceSelector",
                             "sources.add(backups);",
                             "",
                             RecoveryScenariosTest.class,

@@ -7,8 +7,8 @@ import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.snapshot.SnapshotBuilder;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.read.Bytes;
-import dev.quorate.restore.rescue.read.DataDirectory;
 import dev.quorate.restore.rescue.read.Message;
+import dev.quorate.restore.rescue.read.StoppedMember;
 import dev.quorate.restore.rescue.read.WalFile;
 
 import java.io.ByteArrayOutputStream;
@@ -68,7 +68,7 @@ public final class RescueFuzz {
     }
 
     private static void rescue(Consumer<String> reached) throws IOException, InterruptedException {
-        try (var data = DataDirectory.open(DIRECTORY);
+        try (var data = StoppedMember.open(DIRECTORY);
                 var work = new TemporaryDirectory(DIRECTORY.resolve("work"))) {
             data.damage().forEach(damage -> reached.accept(damage.description()));
             Rescue.Binaries none =

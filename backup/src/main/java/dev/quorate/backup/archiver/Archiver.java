@@ -15,8 +15,8 @@ import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
 import dev.quorate.backup.history.ArchiverFindings;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.log.segment.ActiveSegment;
+import dev.quorate.backup.log.segment.ChainHashCheck;
 import dev.quorate.backup.log.segment.ChainKey;
-import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.ArchiverStatus.State;
 import dev.quorate.backup.status.SpoolState;
@@ -524,7 +524,7 @@ public final class Archiver {
     }
 
     /// A compaction at the last revision may have removed some of its events.
-    private Optional<RevisionCheck> lastEvents(Endpoint endpoint, Chain chain)
+    private Optional<ChainHashCheck> lastEvents(Endpoint endpoint, Chain chain)
             throws EtcdException, InterruptedException {
         var position = chain.active().position();
         var beforeLast = chain.active().beforeLast().or(chain.start()::beforeLast);
@@ -533,7 +533,7 @@ public final class Archiver {
                         .readable(endpoint, position.revision() - 1, setup.settings().timeout())) {
             return Optional.empty();
         }
-        return Optional.of(new RevisionCheck(beforeLast.get(), position, chain.key()));
+        return Optional.of(new ChainHashCheck(beforeLast.get(), position, chain.key()));
     }
 
     /// Detects a compaction at exactly the next revision. etcd accepts a watch from that revision,

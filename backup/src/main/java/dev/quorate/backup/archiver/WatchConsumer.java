@@ -15,8 +15,8 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.segment.ActiveSegment;
 import dev.quorate.backup.log.segment.ActiveSegment.FooterData;
+import dev.quorate.backup.log.segment.ChainHashCheck;
 import dev.quorate.backup.log.segment.LocalSegment;
-import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.etcd.EtcdException;
@@ -80,7 +80,7 @@ final class WatchConsumer {
 
     private final List<LocalSegment> unmerged = new ArrayList<>();
     private Instant earliest;
-    private Optional<RevisionCheck> check = Optional.empty();
+    private Optional<ChainHashCheck> check = Optional.empty();
     private boolean checkHasEvents;
     private int openEvents;
     private Deadline flushDue = Deadline.EXPIRED;
@@ -122,7 +122,7 @@ final class WatchConsumer {
     ///
     /// @param stream starts after the last archived revision, or at that revision if `lastRevision`
     ///   is present
-    WatchOutcome follow(WatchStream stream, Optional<RevisionCheck> lastRevision)
+    WatchOutcome follow(WatchStream stream, Optional<ChainHashCheck> lastRevision)
             throws IOException, InterruptedException {
         check = lastRevision;
         checkHasEvents = false;

@@ -51,7 +51,7 @@ public final class LabelSelector {
         return new LabelSelector(terms);
     }
 
-    public boolean matches(StoredObject object) {
+    public boolean matches(DecodedObject object) {
         var labels = object.json().path("metadata").path("labels");
         for (var term : terms) {
             var value = labels.path(term.label());

@@ -40,16 +40,16 @@ public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
     private static final byte[] CBOR = {(byte) 0xd9, (byte) 0xd9, (byte) 0xf7};
 
     /// Returns empty unless the etcd key belongs to an object of this API server.
-    public Optional<ObjectKey> key(byte[] key) {
-        return ObjectKey.parse(key, prefix);
+    public Optional<ResourceKey> key(byte[] key) {
+        return ResourceKey.parse(key, prefix);
     }
 
     /// @param key the etcd key, which `aesgcm` authenticates with the value
-    public StoredObject decode(byte[] key, byte[] value) throws UnreadableValueException {
+    public DecodedObject decode(byte[] key, byte[] value) throws UnreadableValueException {
         return ObjectGuard.call(() -> parse(encryption.decrypt(key, value)));
     }
 
-    private static StoredObject parse(byte[] plain) throws UnreadableValueException {
+    private static DecodedObject parse(byte[] plain) throws UnreadableValueException {
         if (!isEncodedObject(plain)) {
             throw new UnreadableValueException("the value is neither Kubernetes protobuf nor JSON");
         }
@@ -69,14 +69,14 @@ public record ObjectDecoder(EncryptionConfig encryption, String prefix) {
         }
     }
 
-    private static StoredObject fromJson(byte[] plain) throws UnreadableValueException {
+    private static DecodedObject fromJson(byte[] plain) throws UnreadableValueException {
         if (!(JSON.readTree(plain) instanceof ObjectNode json)
                 || !json.path("kind").isString()
                 || !json.path("metadata").isObject()) {
             throw new UnreadableValueException("the JSON value has no kind or no metadata");
         }
         DefinitionConverter.toV1(json);
-        return new StoredObject(json, List.of());
+        return new DecodedObject(json, List.of());
     }
 
     /// Tells a decrypted object from the random bytes that a wrong key yields. One in 256 of those

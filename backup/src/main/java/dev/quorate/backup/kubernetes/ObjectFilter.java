@@ -37,7 +37,7 @@ public record ObjectFilter(String kind, String group, String namespace, String n
                 path.length > 1 ? path[1] : "");
     }
 
-    public boolean matches(ObjectKey key) {
+    public boolean matches(ResourceKey key) {
         return (namespace.isEmpty() || namespace.equals(key.namespace()))
                 && (name.isEmpty() || name.equals(key.name()))
                 && (kind.isEmpty()
@@ -59,6 +59,6 @@ public record ObjectFilter(String kind, String group, String namespace, String n
 
     /// Returns a description for messages, such as `secret/db in namespace shop`.
     public String text() {
-        return new ObjectKey(group, kind, namespace, name).text();
+        return new ResourceKey(group, kind, namespace, name).text();
     }
 }

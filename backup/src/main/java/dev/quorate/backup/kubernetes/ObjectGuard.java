@@ -5,7 +5,7 @@ import dev.quorate.OperatorException;
 /// Confines a failure to the Kubernetes object that caused it. Any client can write a value, so no
 /// field has a reliable type or range, and one value must not end a scan.
 ///
-/// All code that reads [StoredObject#json] runs inside [#call]. `ArchitectureRules` enforces this.
+/// All code that reads [DecodedObject#json] runs inside [#call]. `ArchitectureRules` enforces this.
 public final class ObjectGuard {
     private ObjectGuard() {}
 

@@ -31,7 +31,7 @@ final class ProtobufDecoder {
     private ProtobufDecoder() {}
 
     /// @param envelope a `runtime.Unknown` message: field 1 is the type, and field 2 is the object
-    static StoredObject decode(byte[] envelope) throws IOException, UnreadableValueException {
+    static DecodedObject decode(byte[] envelope) throws IOException, UnreadableValueException {
         var outer = UnknownFieldSet.parseFrom(envelope);
         var type = UnknownFieldSet.parseFrom(bytes(outer, 1));
         var apiVersion = bytes(type, 1).toStringUtf8();
@@ -47,7 +47,7 @@ final class ProtobufDecoder {
         json.setAll(
                 decoder.message(
                         apiVersion + "." + kind, UnknownFieldSet.parseFrom(bytes(outer, 2)), ""));
-        return new StoredObject(json, List.copyOf(decoder.unknownFields));
+        return new DecodedObject(json, List.copyOf(decoder.unknownFields));
     }
 
     /// @param path the position in the object; empty or ending in a period

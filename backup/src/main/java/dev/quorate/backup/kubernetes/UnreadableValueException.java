@@ -34,7 +34,7 @@ public final class UnreadableValueException extends Exception {
     }
 
     /// Returns the warning that names the object.
-    public String warning(ObjectKey key) {
+    public String warning(ResourceKey key) {
         return "cannot read %s: %s".formatted(key.text(), reason());
     }
 }

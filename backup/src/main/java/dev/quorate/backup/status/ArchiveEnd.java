@@ -3,9 +3,9 @@ package dev.quorate.backup.status;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.ChainHash;
+import dev.quorate.backup.log.segment.ChainHashCheck;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.LogPosition;
-import dev.quorate.backup.log.segment.RevisionCheck;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
@@ -54,7 +54,7 @@ public record ArchiveEnd(ChainHash before, LogPosition last, ChainKey key) {
     /// compaction.
     public boolean confirmedBy(SnapshotFile snapshot) throws SnapshotException {
         long revision = last.revision();
-        var check = new RevisionCheck(before, last, key);
+        var check = new ChainHashCheck(before, last, key);
         var entries = snapshot.entriesFrom(revision);
         while (entries.next() && entries.main() == revision) {
             check.event(entries.tombstone(), watched(entries));

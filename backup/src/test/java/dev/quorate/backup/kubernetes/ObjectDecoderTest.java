@@ -183,7 +183,7 @@ class ObjectDecoderTest {
         "compact_rev_key,"
     })
     void parsesKeys(String key, String expected) {
-        assertThat(ObjectKey.parse(bytes(key)).map(ObjectKey::text).orElse(null))
+        assertThat(ResourceKey.parse(bytes(key)).map(ResourceKey::text).orElse(null))
                 .isEqualTo(expected);
     }
 
@@ -199,7 +199,7 @@ class ObjectDecoderTest {
     void parsesOnlyTheKeysOfItsPrefix(String prefix, String key, String expected) {
         var decoder = new ObjectDecoder(EncryptionConfig.NONE, prefix);
 
-        assertThat(decoder.key(bytes(key)).map(ObjectKey::text).orElse(null)).isEqualTo(expected);
+        assertThat(decoder.key(bytes(key)).map(ResourceKey::text).orElse(null)).isEqualTo(expected);
     }
 
     private ObjectDecoder decoder(String provider, byte[]... secrets) throws IOException {

@@ -26,7 +26,7 @@ class ObjectFilterTest {
     })
     void matchesKindsAsKubectlNamesThem(String text, String key, boolean matches) {
         var parsed =
-                ObjectKey.parse(("/registry/" + key).getBytes(StandardCharsets.UTF_8))
+                ResourceKey.parse(("/registry/" + key).getBytes(StandardCharsets.UTF_8))
                         .orElseThrow();
         assertThat(ObjectFilter.parse(text, "shop").matches(parsed)).isEqualTo(matches);
     }
@@ -49,7 +49,7 @@ class ObjectFilterTest {
     void matchesLabelSelectors(String selector, boolean matches) {
         var json = ObjectDecoder.JSON.createObjectNode();
         json.putObject("metadata").putObject("labels").put("app", "web").put("tier", "");
-        assertThat(LabelSelector.parse(selector).matches(new StoredObject(json, List.of())))
+        assertThat(LabelSelector.parse(selector).matches(new DecodedObject(json, List.of())))
                 .isEqualTo(matches);
     }
 

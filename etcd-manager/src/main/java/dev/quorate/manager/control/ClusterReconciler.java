@@ -144,7 +144,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         var state = cluster.record().state();
         if (state == State.RESTORING
                 && interrupted.holder().isEmpty()
-                && ManagedTarget.catchUp(
+                && ManagedDriver.catchUp(
                         cluster,
                         cluster.managedSpec(),
                         observer(cluster.managedSpec())
@@ -173,7 +173,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         var spec = cluster.managedSpec();
         var view = observe(spec, Observer.Purpose.MONITOR);
         // The signal that stops the daemon may have ended its SSH connections too.
-        if (watch.stopping() || ManagedTarget.catchUp(cluster, spec, view)) {
+        if (watch.stopping() || ManagedDriver.catchUp(cluster, spec, view)) {
             return Duration.ZERO;
         }
         readJournal();

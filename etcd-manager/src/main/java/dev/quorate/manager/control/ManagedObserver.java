@@ -29,7 +29,7 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
             throws IOException, InterruptedException {
         ManagedSpec managed = spec.requireManaged();
         ClusterView view = context.observe(managed, deadline, retry, purpose);
-        if (state.writable() && ManagedTarget.catchUp(context, managed, view)) {
+        if (state.writable() && ManagedDriver.catchUp(context, managed, view)) {
             return context.observe(managed, deadline, retry, purpose);
         }
         return view;
@@ -70,7 +70,7 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
                         intent,
                         observer,
                         observer.observe(wanted, context.owner(), ProbeTimeout.NORMAL));
-        if (state.writable() && ManagedTarget.catchUp(context, wanted, view)) {
+        if (state.writable() && ManagedDriver.catchUp(context, wanted, view)) {
             return preview(intent, wanted, pki);
         }
         var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);

@@ -136,7 +136,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
         suspendedLearner(restarts)
                 .ifPresentOrElse(
                         decisions::add,
-                        () -> decisions.addAll(new ReplacementPolicy(context).decide()));
+                        () -> decisions.addAll(new MemberReplacementPolicy(context).decide()));
         var acts = decisions.stream().anyMatch(Proceed.class::isInstance);
         replenish().filter(next -> !acts || next instanceof Refuse).ifPresent(decisions::add);
         decisions.addAll(restarts.concerns());
@@ -243,7 +243,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
                                     .on(name)
                                     .comment("to scale back to " + wanted)));
         }
-        return new ReplacementPolicy(context)
+        return new MemberReplacementPolicy(context)
                 .tooManyJoins()
                 .<Decision>map(refuse -> refuse)
                 .or(() -> new MembershipPlanner(context).grow(Optional.empty()));

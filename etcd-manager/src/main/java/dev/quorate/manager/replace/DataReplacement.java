@@ -25,13 +25,13 @@ import java.util.function.Consumer;
 ///
 /// @param lock the cluster's operation lock
 public record DataReplacement(
-        ClusterState state, DataTarget target, DataSource source, HeldLock lock) {
+        ClusterState state, InPlaceDriver driver, ReplacementSnapshot source, HeldLock lock) {
     /// A phase is repeated if a member fails right after it.
     private static final int PHASES_MAX = 20;
 
-    /// Inspects the hosts of a target.
+    /// Inspects the hosts of a driver.
     public interface Reporter {
-        TargetReport report() throws IOException, InterruptedException;
+        DataReport report() throws IOException, InterruptedException;
     }
 
     /// The last action before the old members are superseded.
@@ -51,18 +51,18 @@ public record DataReplacement(
     public record Order(
             Request request,
             String command,
-            DataTarget.Layout layout,
+            InPlaceDriver.Layout layout,
             String origin,
             long revision,
             long served) {}
 
     /// Brings an outdated record in line with the hosts, unless an operation is running. See
-    /// [ReplacementPlanner#current].
+    /// [DataReplacementPlanner#current].
     ///
     /// @param seen a recent report, which saves taking the lock if the record is current
     /// @return whether the record was changed
     public static boolean catchUp(
-            ClusterState state, TargetReport seen, Reporter hosts, Set<String> backedUp)
+            ClusterState state, DataReport seen, Reporter hosts, Set<String> backedUp)
             throws IOException, InterruptedException {
         return current(state, seen, backedUp).isPresent()
                 && update(state, () -> current(state, hosts.report(), backedUp));
@@ -99,10 +99,10 @@ public record DataReplacement(
     }
 
     private static Optional<ClusterRecord> current(
-            ClusterState state, TargetReport report, Set<String> backedUp) throws IOException {
+            ClusterState state, DataReport report, Set<String> backedUp) throws IOException {
         var record = state.record();
         return Optional.of(
-                        ReplacementPlanner.current(
+                        DataReplacementPlanner.current(
                                 record,
                                 report,
                                 backedUp,
@@ -119,15 +119,15 @@ public record DataReplacement(
         if (record.state() != State.RESTORING) {
             return false;
         }
-        var report = target.report();
+        var report = driver.report();
         var running =
-                ReplacementPlanner.source(record, report, asked)
+                DataReplacementPlanner.source(record, report, asked)
                         .map(ClusterRecord.Previous::incarnation)
                         .filter(wanted ->
                                 !wanted.equals(record.incarnation()) && report.runs(wanted))
                         .isPresent();
         if (running) {
-            target.apply(
+            driver.apply(
                     Phase.STOP, new Intent.Restore(record.incarnation(), List.of()), source, lock);
         }
         return running;
@@ -143,16 +143,16 @@ public record DataReplacement(
         ClusterRecord.InPlace next;
         try {
             if (record.state() == State.RESTORING) {
-                target.discard(record.restore(), source, lock);
+                driver.discard(record.restore(), source, lock);
             }
-            target.apply(Phase.STAGE, request, source, lock);
-            var layout = target.plan(request.incarnation(), source.binaries().version());
+            driver.apply(Phase.STAGE, request, source, lock);
+            var layout = driver.plan(request.incarnation(), source.binaries().version());
             if (!layout.request().equals(request)
                     || !order.layout().unreachable().containsAll(layout.unreachable())) {
                 throw changed(state.name());
             }
-            var report = target.report();
-            var saved = saver.save(ReplacementPlanner.mayHaveServed(record, report));
+            var report = driver.report();
+            var saved = saver.save(DataReplacementPlanner.mayHaveServed(record, report));
             next =
                     new ClusterRecord.InPlace(
                             clock.instant(),
@@ -161,11 +161,11 @@ public record DataReplacement(
                             request.placements(),
                             order.revision(),
                             order.served(),
-                            ReplacementPlanner.replaced(record, report, saved),
-                            ReplacementPlanner.source(record, report, order.request()));
+                            DataReplacementPlanner.replaced(record, report, saved),
+                            DataReplacementPlanner.source(record, report, order.request()));
         } catch (OperatorException | IOException failed) {
             try {
-                target.discard(request, source, lock);
+                driver.discard(request, source, lock);
             } catch (OperatorException | IOException left) {
                 failed.addSuppressed(left);
             }
@@ -196,19 +196,19 @@ public record DataReplacement(
         }
         var request = record.restore();
         var unverified = state.hasSnapshot(request.incarnation());
-        var report = target.report();
+        var report = driver.report();
         for (int round = 0; round < PHASES_MAX; round++) {
-            var phase = ReplacementPlanner.next(request, report, unverified);
-            var intact = ReplacementPlanner.intact(request, report);
+            var phase = DataReplacementPlanner.next(request, report, unverified);
+            var intact = DataReplacementPlanner.intact(request, report);
             switch (phase) {
                 case STAGE, STOP, SWAP -> {
                     if (!state.hasSnapshot(request.incarnation())
-                            || !ReplacementPlanner.mayInstall(request, report)) {
+                            || !DataReplacementPlanner.mayInstall(request, report)) {
                         throw changed(state.name());
                     }
-                    target.apply(phase, request, source, lock);
+                    driver.apply(phase, request, source, lock);
                 }
-                case START, PUBLISH -> target.apply(phase, intact, source, lock);
+                case START, PUBLISH -> driver.apply(phase, intact, source, lock);
                 case VERIFY -> {
                     verify(record);
                     unverified = false;
@@ -216,11 +216,11 @@ public record DataReplacement(
                 case DONE -> {
                     return intact.placements();
                 }
-                case LOST -> throw lost(record, target.recoversQuorum());
+                case LOST -> throw lost(record, driver.recoversQuorum());
             }
             applied.accept(phase);
             if (phase != Phase.VERIFY) {
-                report = target.report();
+                report = driver.report();
             }
         }
         throw ErrorCode.STEP_FAILED.error(
@@ -264,7 +264,7 @@ public record DataReplacement(
 
     /// Returns the error for a replacement in phase [Phase#LOST].
     ///
-    /// @param recoversQuorum see [DataTarget#recoversQuorum]
+    /// @param recoversQuorum see [InPlaceDriver#recoversQuorum]
     public static OperatorException lost(ClusterRecord record, boolean recoversQuorum) {
         return ErrorCode.QUORUM_LOST.error(
                 "cannot resume the restore: its members were started and may have served clients,"
@@ -300,6 +300,6 @@ public record DataReplacement(
         lock.check();
         state.write(record.in(State.ACTIVE));
         source.delete(record.incarnation());
-        target.discard(record.restore(), source, lock);
+        driver.discard(record.restore(), source, lock);
     }
 }

@@ -30,7 +30,7 @@ import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
 import dev.quorate.restore.verify.KeyVerifier;
 import dev.quorate.restore.verify.RestoreVerification;
@@ -53,7 +53,7 @@ public final class DrillRunner {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(60);
 
     private final ManagerState managerState;
-    private final RestoreSource source;
+    private final RestoreRepository source;
     private final RestorePlan plan;
     private final Settings settings;
     private final ObjectCheck objects;
@@ -74,7 +74,7 @@ public final class DrillRunner {
 
     public DrillRunner(
             ManagerState managerState,
-            RestoreSource source,
+            RestoreRepository source,
             RestorePlan plan,
             Settings settings,
             ObjectCheck objects) {

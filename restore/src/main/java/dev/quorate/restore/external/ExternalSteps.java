@@ -10,10 +10,10 @@ import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
-import dev.quorate.manager.replace.DataSource;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry.Type;
@@ -49,7 +49,7 @@ public final class ExternalSteps {
     private static final Duration MEMBER_WAIT = Duration.ofSeconds(45);
 
     private final Cluster cluster;
-    private final ManagedTarget.Options options;
+    private final ManagedDriver.Options options;
     private final InstantSource clock;
     private final NoticeListener notes;
     private Journal.@Nullable Writer journal;
@@ -79,7 +79,7 @@ public final class ExternalSteps {
     /// @param notes receives each finished step, and warnings
     public ExternalSteps(
             Cluster cluster,
-            ManagedTarget.Options options,
+            ManagedDriver.Options options,
             InstantSource clock,
             NoticeListener notes) {
         this.cluster = cluster;
@@ -115,7 +115,11 @@ public final class ExternalSteps {
 
     /// Creates a `member` directory on this machine, and deletes it after the upload.
     public void prepare(
-            DataSource source, String member, List<Peer> peers, String token, Each<Path> upload)
+            ReplacementSnapshot source,
+            String member,
+            List<Peer> peers,
+            String token,
+            Each<Path> upload)
             throws IOException, InterruptedException {
         // This name lets the next command delete the directory of a killed one.
         var work = ScratchDirectory.at(cluster.state().scratch()).newFile();

@@ -2,11 +2,11 @@ package dev.quorate.restore.external;
 
 import dev.quorate.manager.host.ssh.ExternalNode.Directory;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.replace.TargetReport;
-import dev.quorate.manager.replace.TargetReport.Activity;
-import dev.quorate.manager.replace.TargetReport.Copy;
-import dev.quorate.manager.replace.TargetReport.Data;
-import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.replace.DataReport;
+import dev.quorate.manager.replace.DataReport.Activity;
+import dev.quorate.manager.replace.DataReport.Copy;
+import dev.quorate.manager.replace.DataReport.Data;
+import dev.quorate.manager.replace.DataReport.Stage;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -24,8 +24,7 @@ import java.util.stream.Stream;
 /// adopted or as its owner has restored it.
 public record MarkedData(Placement at, Activity activity, List<Directory> directories) {
     /// @param since the time before which a mark is ignored
-    public static TargetReport report(
-            List<MarkedData> members, ClusterRecord record, Instant since) {
+    public static DataReport report(List<MarkedData> members, ClusterRecord record, Instant since) {
         var unmarked =
                 record.state() == State.RESTORING
                         ? record.inPlace().orElseThrow().previous().incarnation()
@@ -58,7 +57,7 @@ public record MarkedData(Placement at, Activity activity, List<Directory> direct
             }
             hosts.add(inPlace);
         }
-        return new TargetReport(hosts, quarantined, staged);
+        return new DataReport(hosts, quarantined, staged);
     }
 
     private Copy copy(String incarnation, Stage stage, Optional<String> quarantine) {

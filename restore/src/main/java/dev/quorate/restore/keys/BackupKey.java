@@ -1,6 +1,6 @@
 package dev.quorate.restore.keys;
 
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ public record BackupKey(
         var text = new String(value, StandardCharsets.ISO_8859_1);
         return text.startsWith("k8s\0")
                 || text.startsWith("k8s:enc:")
-                || (ObjectKey.parse(key).isPresent()
+                || (ResourceKey.parse(key).isPresent()
                         && text.contains("apiVersion")
                         && text.contains("metadata"));
     }

@@ -6,7 +6,7 @@ import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectGuard;
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.keys.BackupKey;
 
@@ -44,10 +44,10 @@ public final class IncidentDetector implements HistoryVisitor {
     private final ObjectDecoder decoder;
     private final List<Incident> incidents = new ArrayList<>();
     private final List<RevisionRange.Missing> gaps = new ArrayList<>();
-    private final Map<ObjectKey, Seen> seen = new HashMap<>();
+    private final Map<ResourceKey, Seen> seen = new HashMap<>();
     private final Map<String, Incident> open = new HashMap<>();
-    private final Map<ObjectKey, Incident> deleted = new HashMap<>();
-    private final Map<ObjectKey, String> warnings = new LinkedHashMap<>();
+    private final Map<ResourceKey, Incident> deleted = new HashMap<>();
+    private final Map<ResourceKey, String> warnings = new LinkedHashMap<>();
     private long routine;
     private boolean kubernetes;
 
@@ -57,7 +57,7 @@ public final class IncidentDetector implements HistoryVisitor {
 
     /// What the value of an object says about its deletion.
     private record Traits(boolean terminating, boolean controlled, boolean owned) {
-        static Traits of(ObjectKey key, JsonNode object) {
+        static Traits of(ResourceKey key, JsonNode object) {
             return new Traits(
                     ObjectRules.deletionRequested(object).isPresent(),
                     ObjectRules.controller(key, object).isPresent(),
@@ -68,7 +68,7 @@ public final class IncidentDetector implements HistoryVisitor {
     /// Related deletions: those in one namespace without a long pause, of a definition with its
     /// custom resources and their dependents, or of one cluster-scoped object.
     public static final class Incident {
-        private final SequencedSet<ObjectKey> objects = new LinkedHashSet<>();
+        private final SequencedSet<ResourceKey> objects = new LinkedHashSet<>();
         private KeyEvent first;
         private Instant until;
         private boolean terminating;
@@ -79,7 +79,7 @@ public final class IncidentDetector implements HistoryVisitor {
             this.until = first.notAfter();
         }
 
-        public List<ObjectKey> objects() {
+        public List<ResourceKey> objects() {
             return List.copyOf(objects);
         }
 
@@ -167,7 +167,7 @@ public final class IncidentDetector implements HistoryVisitor {
                 });
     }
 
-    private void written(ObjectKey key, KeyEvent change) {
+    private void written(ResourceKey key, KeyEvent change) {
         kubernetes = kubernetes || BackupKey.isKubernetesObject(change.key(), change.value());
         if (ObjectRules.isTransient(key)) {
             return;
@@ -218,7 +218,7 @@ public final class IncidentDetector implements HistoryVisitor {
         }
     }
 
-    private void deleted(ObjectKey key, KeyEvent change) {
+    private void deleted(ResourceKey key, KeyEvent change) {
         var known = Optional.ofNullable(seen.remove(key));
         // A deletion has no value. Without an earlier change, only the name shows a controller.
         if (ObjectRules.isTransient(key)
@@ -240,13 +240,13 @@ public final class IncidentDetector implements HistoryVisitor {
             var began = known.flatMap(Seen::began).orElse(change);
             deleted.put(key, add(key, known.filter(Seen::owned).isPresent(), began, change));
             if (ObjectRules.resource(key).equals("services")) {
-                hide(new ObjectKey("", "endpoints", key.namespace(), key.name()));
+                hide(new ResourceKey("", "endpoints", key.namespace(), key.name()));
             }
         }
     }
 
     /// Counts the last deletion of an object as routine after all.
-    private void hide(ObjectKey key) {
+    private void hide(ResourceKey key) {
         var incident = deleted.remove(key);
         if (incident != null && incident.objects.remove(key)) {
             routine++;
@@ -260,7 +260,7 @@ public final class IncidentDetector implements HistoryVisitor {
                                 && !incident.until.plus(PAUSE_MAX).isBefore(change.notBefore())));
     }
 
-    private Incident add(ObjectKey key, boolean owned, KeyEvent began, KeyEvent change) {
+    private Incident add(ResourceKey key, boolean owned, KeyEvent began, KeyEvent change) {
         var dependents = "dependents in " + key.namespace();
         var group = ObjectRules.isContainer(key) ? key.name() : key.namespace();
         var definition = open.get(key.qualifiedResource());
@@ -284,7 +284,7 @@ public final class IncidentDetector implements HistoryVisitor {
         return incident;
     }
 
-    private static boolean isNamespace(ObjectKey key) {
+    private static boolean isNamespace(ResourceKey key) {
         return ObjectRules.resource(key).equals("namespaces");
     }
 }

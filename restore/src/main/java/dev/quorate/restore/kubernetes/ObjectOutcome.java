@@ -1,6 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 
 import java.util.List;
 
@@ -25,7 +25,7 @@ public record ObjectOutcome(
         FAILED
     }
 
-    static ObjectOutcome of(ObjectKey key, Action action, String detail, List<String> warnings) {
+    static ObjectOutcome of(ResourceKey key, Action action, String detail, List<String> warnings) {
         return new ObjectOutcome(
                 key.qualifiedResource(),
                 key.namespace(),

@@ -6,7 +6,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 
 import tools.jackson.databind.json.JsonMapper;
@@ -38,7 +38,7 @@ public final class ObjectRestorer {
     private final Set<Remedy> remedies = new LinkedHashSet<>();
 
     /// The definitions that are to be created.
-    private final Map<ObjectKey, ObjectStep> definitions = new HashMap<>();
+    private final Map<ResourceKey, ObjectStep> definitions = new HashMap<>();
 
     private ApiDiscovery discovery;
 

@@ -1,6 +1,6 @@
 package dev.quorate.restore.kubernetes;
 
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
@@ -70,51 +70,51 @@ public final class ObjectRules {
     private ObjectRules() {}
 
     /// Returns the resource of a built-in kind, and otherwise a name that no built-in kind has.
-    static String resource(ObjectKey key) {
+    static String resource(ResourceKey key) {
         return key.group().equals("apiextensions.k8s.io")
                 ? key.resource()
                 : key.qualifiedResource();
     }
 
-    static int rank(ObjectKey key) {
+    static int rank(ResourceKey key) {
         return ORDER.indexOf(ORDER.contains(resource(key)) ? resource(key) : "*");
     }
 
     /// Returns whether other objects may need this one, so that it precedes even those that it
     /// owns.
-    static boolean isPrerequisite(ObjectKey key) {
+    static boolean isPrerequisite(ResourceKey key) {
         return rank(key) < ORDER.indexOf("*");
     }
 
     /// Returns whether deleting the object deletes the objects in it, or of its kind.
-    static boolean isContainer(ObjectKey key) {
+    static boolean isContainer(ResourceKey key) {
         return resource(key).matches("namespaces|customresourcedefinitions");
     }
 
-    static ObjectKey definition(ObjectKey key) {
-        return new ObjectKey(
+    static ResourceKey definition(ResourceKey key) {
+        return new ResourceKey(
                 "apiextensions.k8s.io", "customresourcedefinitions", "", key.qualifiedResource());
     }
 
     /// Returns the Service with which Endpoints are deleted, although they have no owner reference.
-    static Optional<ObjectKey> service(ObjectKey key) {
+    static Optional<ResourceKey> service(ResourceKey key) {
         if (!resource(key).equals("endpoints")) {
             return Optional.empty();
         }
-        return Optional.of(new ObjectKey("", "services", key.namespace(), key.name()));
+        return Optional.of(new ResourceKey("", "services", key.namespace(), key.name()));
     }
 
-    static boolean isReplica(ObjectKey key) {
+    static boolean isReplica(ResourceKey key) {
         return REPLICAS.contains(resource(key));
     }
 
-    static boolean isTransient(ObjectKey key) {
+    static boolean isTransient(ResourceKey key) {
         return TRANSIENT.contains(resource(key))
                 || (resource(key).equals("configmaps") && key.name().equals("kube-root-ca.crt"));
     }
 
     /// Returns whether an object has done its work, which creating it again would repeat.
-    static boolean isFinished(ObjectKey key, JsonNode object) {
+    static boolean isFinished(ResourceKey key, JsonNode object) {
         return switch (resource(key)) {
             case "pods" -> object.at("/status/phase").asString("").matches("Succeeded|Failed");
             case "jobs" ->
@@ -135,7 +135,7 @@ public final class ObjectRules {
     }
 
     /// Returns the reference to the controller that is expected to create the object again.
-    static Optional<JsonNode> controller(ObjectKey key, JsonNode object) {
+    static Optional<JsonNode> controller(ResourceKey key, JsonNode object) {
         return object.at("/metadata/ownerReferences")
                 .valueStream()
                 .filter(owner ->
@@ -164,7 +164,7 @@ public final class ObjectRules {
     }
 
     /// Returns a copy without the fields that the server or a controller must assign.
-    static ObjectNode stripped(ObjectKey key, ObjectNode stored) {
+    static ObjectNode stripped(ResourceKey key, ObjectNode stored) {
         var object = stored.deepCopy();
         removeAssigned(object);
         remove(object, "/metadata", "ownerReferences");

@@ -1,11 +1,11 @@
 package dev.quorate.restore.kubernetes;
 
 import dev.quorate.KeyText;
+import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ObjectGuard;
-import dev.quorate.backup.kubernetes.ObjectKey;
-import dev.quorate.backup.kubernetes.StoredObject;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
@@ -38,12 +38,12 @@ public record ObjectSelection(String kind, String namespace, String name) {
     /// @param object empty if the value is unreadable, for the reason in `problem`
     /// @param owners the UIDs of the object's owners
     public record Entry(
-            ObjectKey key,
-            Optional<StoredObject> object,
+            ResourceKey key,
+            Optional<DecodedObject> object,
             String problem,
             String uid,
             List<String> owners) {
-        static Entry of(ObjectKey key, StoredObject object) {
+        static Entry of(ResourceKey key, DecodedObject object) {
             var metadata = object.json().path("metadata");
             return new Entry(
                     key,
@@ -53,7 +53,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
                     metadata.path("ownerReferences").findValuesAsString("uid"));
         }
 
-        static Entry unreadable(ObjectKey key, UnreadableValueException cause) {
+        static Entry unreadable(ResourceKey key, UnreadableValueException cause) {
             return new Entry(key, Optional.empty(), cause.reason(), "", List.of());
         }
 
@@ -65,7 +65,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
         /// Returns the UIDs and keys of the objects whose deletion also deletes this object.
         private List<Object> parents() {
             var parents = new ArrayList<Object>(owners());
-            parents.add(new ObjectKey("", "namespaces", "", key.namespace()));
+            parents.add(new ResourceKey("", "namespaces", "", key.namespace()));
             parents.add(ObjectRules.definition(key));
             ObjectRules.service(key).ifPresent(parents::add);
             return parents;
@@ -83,18 +83,18 @@ public record ObjectSelection(String kind, String namespace, String name) {
     }
 
     /// Returns whether this is the key of the named object.
-    public boolean names(ObjectKey key) {
+    public boolean names(ResourceKey key) {
         return key.namespace().equals(namespace)
                 && ObjectFilter.parse(kind + "/" + name, namespace).matches(key);
     }
 
     /// Returns the namespace that is selected, or that contains the object; empty for neither.
     public String targetNamespace() {
-        return names(new ObjectKey("", "namespaces", "", name)) ? name : namespace;
+        return names(new ResourceKey("", "namespaces", "", name)) ? name : namespace;
     }
 
     public String text() {
-        return new ObjectKey("", kind, namespace, name).text();
+        return new ResourceKey("", kind, namespace, name).text();
     }
 
     /// Returns the arguments of `kube restore` for this selection.
@@ -109,10 +109,10 @@ public record ObjectSelection(String kind, String namespace, String name) {
     public Contents read(BackupKeys keys, ObjectDecoder decoder)
             throws IOException, InterruptedException {
         // Only the keys and UIDs of other objects are held in memory, so the backup is read twice.
-        var dependents = new HashMap<Object, List<ObjectKey>>();
-        var uids = new HashMap<ObjectKey, String>();
+        var dependents = new HashMap<Object, List<ResourceKey>>();
+        var uids = new HashMap<ResourceKey, String>();
         var unreadable = new ArrayList<Entry>();
-        var pending = new ArrayDeque<ObjectKey>();
+        var pending = new ArrayDeque<ResourceKey>();
         forEach(
                 keys,
                 decoder,
@@ -135,7 +135,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
                         pending.add(entry.key());
                     }
                 });
-        var selected = new HashSet<ObjectKey>();
+        var selected = new HashSet<ResourceKey>();
         while (!pending.isEmpty()) {
             var key = pending.remove();
             if (selected.add(key)) {
@@ -149,7 +149,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
         var scopes =
                 selected.stream()
                         .filter(key -> !ObjectRules.isContainer(key))
-                        .map(ObjectKey::namespace)
+                        .map(ResourceKey::namespace)
                         .collect(Collectors.toSet());
         unreadable.removeIf(entry ->
                 selected.contains(entry.key())
@@ -157,7 +157,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
         return new Contents(
                 ordered(entries),
                 unreadable,
-                Optional.ofNullable(uids.get(new ObjectKey("", "namespaces", "", "kube-system")))
+                Optional.ofNullable(uids.get(new ResourceKey("", "namespaces", "", "kube-system")))
                         .filter(uid -> !uid.isEmpty()));
     }
 
@@ -171,13 +171,13 @@ public record ObjectSelection(String kind, String namespace, String name) {
                 entry.owners()
                         .forEach(uid ->
                                 owned.computeIfAbsent(uid, _ -> new ArrayList<>()).add(entry)));
-        var ordered = new LinkedHashMap<ObjectKey, Entry>();
+        var ordered = new LinkedHashMap<ResourceKey, Entry>();
         entries.forEach(entry -> add(entry, owned, ordered));
         return List.copyOf(ordered.values());
     }
 
     private static void add(
-            Entry entry, Map<String, List<Entry>> owned, Map<ObjectKey, Entry> ordered) {
+            Entry entry, Map<String, List<Entry>> owned, Map<ResourceKey, Entry> ordered) {
         // A long chain of owners would overflow the call stack.
         var pending = new ArrayDeque<>(List.of(entry));
         while (!pending.isEmpty()) {
@@ -195,7 +195,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
     private static void forEach(
             BackupKeys keys,
             ObjectDecoder decoder,
-            Predicate<ObjectKey> filter,
+            Predicate<ResourceKey> filter,
             Consumer<Entry> visitor)
             throws IOException, InterruptedException {
         keys.forEach(stored ->
@@ -204,7 +204,7 @@ public record ObjectSelection(String kind, String namespace, String name) {
                         .ifPresent(key -> visitor.accept(decode(key, stored, decoder))));
     }
 
-    private static Entry decode(ObjectKey key, BackupKey stored, ObjectDecoder decoder) {
+    private static Entry decode(ResourceKey key, BackupKey stored, ObjectDecoder decoder) {
         try {
             return ObjectGuard.call(
                     () -> Entry.of(key, decoder.decode(stored.key(), stored.value())));

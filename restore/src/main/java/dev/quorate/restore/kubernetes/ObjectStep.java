@@ -1,7 +1,7 @@
 package dev.quorate.restore.kubernetes;
 
 import dev.quorate.backup.kubernetes.ObjectGuard;
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 import dev.quorate.restore.kubernetes.ObjectSelection.Entry;
@@ -18,7 +18,7 @@ import java.util.Optional;
 /// The state of one object during the restore.
 final class ObjectStep {
     final Entry entry;
-    final ObjectKey key;
+    final ResourceKey key;
     final ObjectNode body;
     final List<String> warnings = new ArrayList<>();
     Action action = Action.CREATE;

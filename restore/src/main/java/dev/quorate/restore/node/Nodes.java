@@ -8,13 +8,13 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
-import dev.quorate.manager.replace.TargetReport;
-import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.replace.DataReport;
+import dev.quorate.manager.replace.DataReport.Activity;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
@@ -138,7 +138,7 @@ public record Nodes(
     }
 
     /// Reports which data the nodes have. A mark from before the adoption is ignored.
-    TargetReport report() throws IOException, InterruptedException {
+    DataReport report() throws IOException, InterruptedException {
         var quorum =
                 cluster.observe(ExternalSteps.PROBE_TIMEOUT).voters().stream()
                         .anyMatch(MemberView::healthy);
@@ -177,7 +177,7 @@ public record Nodes(
     /// @return the nodes and members that a restore leaves out
     /// @throws OperatorException if there are any, unless they are silent and the operator has
     ///   confirmed that they are lost
-    List<String> requireMembers(ClusterView view, ManagedTarget.Options options)
+    List<String> requireMembers(ClusterView view, ManagedDriver.Options options)
             throws IOException, InterruptedException {
         var members = members(view);
         var ids = new HashMap<EtcdNode, String>();

@@ -33,7 +33,7 @@ record StagedChanges(
     /// @param file created if there are changes; the caller deletes it
     /// @throws OperatorException [Failure#MISMATCH] if no chain leads to the revision
     static StagedChanges fetch(
-            RestoreSource source,
+            RestoreRepository source,
             RestoreChain chain,
             Path file,
             ScratchDirectory scratch,
@@ -47,7 +47,7 @@ record StagedChanges(
                 "fetching %s".formatted(Text.count(chain.segments().size(), "segment")),
                 chain.segmentBytes());
         var from = chain.base().manifest().revision();
-        RestoreSource left;
+        RestoreRepository left;
         OperatorException refusal;
         var baseDigest = source.backups().keyspaceDigest(chain.base().manifest());
         try (var cursor =
@@ -96,7 +96,7 @@ record StagedChanges(
         return fetch(left, other, file, scratch, listener);
     }
 
-    private static OperatorException otherHistory(RestoreChain chain, RestoreSource source) {
+    private static OperatorException otherHistory(RestoreChain chain, RestoreRepository source) {
         var base = chain.base().manifest();
         var remedy = Remedy.check("restore the backup alone with --to-snapshot " + base.id());
         if (!source.catalog().mismatchAllowed()

@@ -41,7 +41,7 @@ public final class StagedInputs implements AutoCloseable {
     /// @param scratch must have room for the uncompressed inputs
     /// @throws dev.quorate.OperatorException if the downloaded data is corrupt
     public static StagedInputs fetch(
-            RestoreSource source,
+            RestoreRepository source,
             RestoreChain chain,
             ScratchDirectory scratch,
             TransferListener listener)
@@ -58,7 +58,7 @@ public final class StagedInputs implements AutoCloseable {
 
     /// Fetches the changes first, because they determine which snapshot is needed.
     private void download(
-            RestoreSource source,
+            RestoreRepository source,
             RestoreChain chain,
             ScratchDirectory scratch,
             TransferListener listener)

@@ -5,7 +5,7 @@ import dev.quorate.restore.rescue.read.Database;
 import dev.quorate.restore.rescue.read.KeyRecord;
 import dev.quorate.restore.rescue.read.LongList;
 import dev.quorate.restore.rescue.read.RaftLog;
-import dev.quorate.restore.rescue.read.Request;
+import dev.quorate.restore.rescue.read.RaftRequest;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -74,7 +74,7 @@ final class Anchors {
                 var expected = new LongTable()) {
             for (int at = 0; at < log.size(); at++) {
                 var request = log.get(at).request();
-                boolean revokes = request.kind() == Request.Kind.REVOKE;
+                boolean revokes = request.kind() == RaftRequest.Kind.REVOKE;
 
                 found.add(0);
                 earlier.add(NONE);
@@ -82,7 +82,7 @@ final class Anchors {
                 for (var guard : request.guards()) {
                     long key = guard.key().hash(0);
                     long revision = guard.expected();
-                    if (guard.target() != Request.Target.MOD_REVISION
+                    if (guard.target() != RaftRequest.Target.MOD_REVISION
                             || revision <= 0
                             || revision >= KeyRecord.REVISION_MAX) {
                         continue;

@@ -3,7 +3,7 @@ package dev.quorate.restore.rescue;
 import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.restore.rescue.read.KeyRecord;
 import dev.quorate.restore.rescue.read.RaftLog;
-import dev.quorate.restore.rescue.read.Request;
+import dev.quorate.restore.rescue.read.RaftRequest;
 import dev.quorate.restore.rescue.read.Tree;
 
 import java.io.IOException;
@@ -36,15 +36,16 @@ record Candidate(Tree tree, long match, int unexplained, boolean lacksPut) {
             if (request == null) {
                 break;
             }
-            boolean deletes = request.kind() == Request.Kind.REVOKE || !request.deletes().isEmpty();
+            boolean deletes =
+                    request.kind() == RaftRequest.Kind.REVOKE || !request.deletes().isEmpty();
             if (newest.map(request::explains).orElse(mayLackTombstone && deletes)) {
                 return new Candidate(tree, index, writes, lacksPut);
             }
             writes += request.writes() ? 1 : 0;
             accepts &=
-                    request.kind() != Request.Kind.ALARM
-                            && request.kind() != Request.Kind.AUTH_CHANGE;
-            lacksPut |= accepts && request.puts().stream().anyMatch(Request.Put::plain);
+                    request.kind() != RaftRequest.Kind.ALARM
+                            && request.kind() != RaftRequest.Kind.AUTH_CHANGE;
+            lacksPut |= accepts && request.puts().stream().anyMatch(RaftRequest.Put::plain);
         }
         return new Candidate(tree, 0, writes, lacksPut);
     }

@@ -9,7 +9,7 @@ import dev.quorate.restore.rescue.read.Bytes;
 import dev.quorate.restore.rescue.read.KeyRecord;
 import dev.quorate.restore.rescue.read.Message;
 import dev.quorate.restore.rescue.read.RaftLog;
-import dev.quorate.restore.rescue.read.Request;
+import dev.quorate.restore.rescue.read.RaftRequest;
 
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +87,7 @@ final class Placeholders implements AutoCloseable {
             var request = log.get(at).request();
             for (var guard : request.guards()) {
                 long key = guard.key().hash(0);
-                long revision = guard.target() == Request.Target.VERSION ? 0 : guard.expected();
+                long revision = guard.target() == RaftRequest.Target.VERSION ? 0 : guard.expected();
                 if (revision > before) {
                     written.put(key, 1);
                 }
@@ -143,7 +143,8 @@ final class Placeholders implements AutoCloseable {
                 var request = entry.request();
                 long lease = request.number();
                 boolean replayed = entry.index() >= anchor.index();
-                if (request.kind() == (replayed ? Request.Kind.GRANT : Request.Kind.REVOKE)) {
+                if (request.kind()
+                        == (replayed ? RaftRequest.Kind.GRANT : RaftRequest.Kind.REVOKE)) {
                     known.put(hash(lease), 1);
                 }
                 if (!replayed || !request.writes()) {
@@ -156,7 +157,7 @@ final class Placeholders implements AutoCloseable {
                     settle(own.get().revision() - revision, true);
                     revision = own.get().revision();
                 }
-                if (request.kind() == Request.Kind.REVOKE) {
+                if (request.kind() == RaftRequest.Kind.REVOKE) {
                     // A revocation creates a revision only if the lease has keys.
                     boolean hasKeys = keysOfLease.get(hash(lease), 0) > 0;
                     if (known.get(hash(lease), 0) == 0 && leases.add(lease) && !hasKeys) {
@@ -169,7 +170,7 @@ final class Placeholders implements AutoCloseable {
                 }
                 revision += counts(request, own.isPresent(), lost) ? 1 : 0;
                 request.puts().stream()
-                        .map(Request.Put::lease)
+                        .map(RaftRequest.Put::lease)
                         .filter(id -> leasesLost && id != 0 && known.get(hash(id), 0) == 0)
                         .forEach(leases::add);
             }
@@ -182,7 +183,7 @@ final class Placeholders implements AutoCloseable {
     }
 
     /// Returns whether a put, delete or transaction creates a revision, unless that is a guess.
-    private boolean counts(Request request, boolean succeeded, LongPredicate lost)
+    private boolean counts(RaftRequest request, boolean succeeded, LongPredicate lost)
             throws IOException {
         boolean counts = true;
         long reached = before + 1;
@@ -190,7 +191,7 @@ final class Placeholders implements AutoCloseable {
             var guard = request.guards().getFirst();
             long number = guard.expected();
             long current = current(guard.key());
-            boolean exact = guard.target() == Request.Target.MOD_REVISION;
+            boolean exact = guard.target() == RaftRequest.Target.MOD_REVISION;
             if (current < 0 && lacks(guard, lost)) {
                 counts = succeeded || written.get(guard.key().hash(0), 0) > 0;
                 guess(request, guard, counts);
@@ -226,18 +227,18 @@ final class Placeholders implements AutoCloseable {
 
     /// Returns whether a guard may be right about a key that the base lacks. A guard below the
     /// highest for its key is from a client with an outdated copy.
-    private boolean lacks(Request.Guard guard, LongPredicate lost) {
+    private boolean lacks(RaftRequest.Guard guard, LongPredicate lost) {
         long number = guard.expected();
-        return guard.target() == Request.Target.VERSION
+        return guard.target() == RaftRequest.Target.VERSION
                 ? number >= 0 && number <= before
                 : number == expected.get(guard.key().hash(0), 0)
                         && (number == 0 || lost.test(number));
     }
 
-    private void guess(Request request, Request.Guard guard, boolean succeeded) {
+    private void guess(RaftRequest request, RaftRequest.Guard guard, boolean succeeded) {
         var key = guard.key();
         long number = guard.expected();
-        boolean version = guard.target() == Request.Target.VERSION;
+        boolean version = guard.target() == RaftRequest.Target.VERSION;
         // The estimates assume that the key gets the request's lease either way.
         long lease = request.puts().isEmpty() ? 0 : request.puts().getFirst().lease();
         var other = new Placeholder(key, before, version ? number + 1 : 1, lease);

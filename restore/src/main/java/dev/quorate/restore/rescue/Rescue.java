@@ -15,10 +15,10 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.restore.rescue.RescueResult.Doubtful;
 import dev.quorate.restore.rescue.RescueResult.Lost;
 import dev.quorate.restore.rescue.read.Damage;
-import dev.quorate.restore.rescue.read.DataDirectory;
 import dev.quorate.restore.rescue.read.Database;
 import dev.quorate.restore.rescue.read.RaftLog;
-import dev.quorate.restore.rescue.read.Request.Kind;
+import dev.quorate.restore.rescue.read.RaftRequest.Kind;
+import dev.quorate.restore.rescue.read.StoppedMember;
 import dev.quorate.restore.rescue.read.Tree;
 
 import org.jspecify.annotations.Nullable;
@@ -82,14 +82,14 @@ public final class Rescue {
     private final boolean declaredCorrupt;
     private @Nullable Anchors anchors;
 
-    private Rescue(List<DataDirectory> directories, Options options, Path file, Arena arena) {
+    private Rescue(List<StoppedMember> directories, Options options, Path file, Arena arena) {
         this.options = options;
         this.file = file;
         this.arena = arena;
-        log = RaftLog.merge(directories.stream().map(DataDirectory::log).toList(), arena);
+        log = RaftLog.merge(directories.stream().map(StoppedMember::log).toList(), arena);
         trees = directories.stream().flatMap(each -> each.trees().stream()).toList();
         databases = directories.stream().flatMap(each -> each.databases().stream()).toList();
-        declaredCorrupt = directories.stream().anyMatch(DataDirectory::declaredCorrupt);
+        declaredCorrupt = directories.stream().anyMatch(StoppedMember::declaredCorrupt);
         members =
                 directories.stream()
                         .map(each -> Long.toHexString(each.log().memberId()))
@@ -100,7 +100,7 @@ public final class Rescue {
     ///
     /// @param file is replaced if it exists
     /// @throws OperatorException [Failure#MISMATCH] if no valid file can be made
-    public static RescueResult run(List<DataDirectory> directories, Options options, Path file)
+    public static RescueResult run(List<StoppedMember> directories, Options options, Path file)
             throws IOException, InterruptedException {
         try (var arena = Arena.ofConfined()) {
             var rescue = new Rescue(directories, options, file, arena);
@@ -117,7 +117,7 @@ public final class Rescue {
     }
 
     /// Returns the damage in the files, and any that only their comparison with the log shows.
-    public static List<Damage> diagnose(DataDirectory directory) throws IOException {
+    public static List<Damage> diagnose(StoppedMember directory) throws IOException {
         var damage = new ArrayList<>(directory.damage());
         RaftLog log = directory.log();
         Optional<Tree> tree = directory.trees().stream().filter(Tree::referenced).findFirst();

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.KeyText;
 import dev.quorate.Text;
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -67,7 +67,7 @@ public record RescueResult(
             if (count++ < NAMES_MAX) {
                 Optional<String> object = Optional.empty();
                 if (key.length <= LENGTH_MAX) {
-                    object = ObjectKey.parse(key).map(ObjectKey::text);
+                    object = ResourceKey.parse(key).map(ResourceKey::text);
                 }
                 names.add(new Name(Text.shortened(KeyText.of(key), LENGTH_MAX), object));
             }

@@ -17,7 +17,7 @@ import dev.quorate.restore.rescue.read.Bytes;
 import dev.quorate.restore.rescue.read.KeyRecord;
 import dev.quorate.restore.rescue.read.LongList;
 import dev.quorate.restore.rescue.read.RaftLog;
-import dev.quorate.restore.rescue.read.Request;
+import dev.quorate.restore.rescue.read.RaftRequest;
 import dev.quorate.restore.rescue.read.Tree;
 
 import org.jspecify.annotations.Nullable;
@@ -154,7 +154,7 @@ final class Salvage {
     /// Returns the next anchor to try after a replay went wrong at a revision. Requests from before
     /// a change of users or roles fail, because the base has the later state.
     Optional<Anchor> after(Anchor failed, long revision) {
-        long change = lastEntry(Request.Kind.AUTH_CHANGE, authIndex());
+        long change = lastEntry(RaftRequest.Kind.AUTH_CHANGE, authIndex());
         return (change >= failed.index()
                         ? anchors.firstAfter(change)
                         : anchors.firstAbove(revision))
@@ -165,7 +165,7 @@ final class Salvage {
         return other.filter(later -> anchor.index() < later.index()).isPresent();
     }
 
-    private long lastEntry(Request.Kind kind, long upTo) {
+    private long lastEntry(RaftRequest.Kind kind, long upTo) {
         return log.entries(0, upTo)
                 .filter(entry -> entry.request().kind() == kind)
                 .mapToLong(RaftLog.Entry::index)
@@ -192,7 +192,8 @@ final class Salvage {
         }
         var buckets = new HashMap<>(sources);
         if (buckets.containsKey(ALARM)
-                && lastEntry(Request.Kind.ALARM, buckets.get(ALARM).index()) >= anchor.index()) {
+                && lastEntry(RaftRequest.Kind.ALARM, buckets.get(ALARM).index())
+                        >= anchor.index()) {
             buckets.remove(ALARM);
         }
         var doubtful = new BitSet();

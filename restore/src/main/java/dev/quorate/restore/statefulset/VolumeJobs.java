@@ -10,7 +10,7 @@ import dev.quorate.Text;
 import dev.quorate.Waiting;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.host.HostScript;
-import dev.quorate.manager.host.ssh.Download;
+import dev.quorate.manager.host.ssh.TarExtractor;
 import dev.quorate.manager.host.ssh.Upload;
 
 import tools.jackson.databind.JsonNode;
@@ -114,7 +114,7 @@ final class VolumeJobs {
                             InputStream.nullInputStream(),
                             out);
                 }
-                Download.unpack(archive, 0, target.resolve(part));
+                TarExtractor.unpack(archive, 0, target.resolve(part));
             }
         } finally {
             Files.deleteIfExists(archive);

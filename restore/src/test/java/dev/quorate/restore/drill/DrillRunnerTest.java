@@ -23,7 +23,7 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.TestRepository;
 import dev.quorate.restore.rebuild.RebuildOptions;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import org.junit.jupiter.api.AfterEach;
@@ -73,8 +73,8 @@ class DrillRunnerTest {
                 choice, new RebuildOptions(RevisionBump.disabled(), false, EtcdVersion.DEFAULT));
     }
 
-    private RestoreSource archive() throws IOException {
-        return new RestoreSource(shelf.backups(), shelf.log(), shelf.log().catalog());
+    private RestoreRepository archive() throws IOException {
+        return new RestoreRepository(shelf.backups(), shelf.log(), shelf.log().catalog());
     }
 
     private DrillRecord runDrill(RestorePlan plan) throws IOException, InterruptedException {

@@ -10,7 +10,7 @@ import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -50,7 +50,7 @@ class ExternalStepsTest {
                                 new Random(1))
                         .prepare(spec, "prod/x@40", Optional.empty());
         var options =
-                new ManagedTarget.Options(
+                new ManagedDriver.Options(
                         "restore run",
                         "jane",
                         Duration.ofMinutes(1),

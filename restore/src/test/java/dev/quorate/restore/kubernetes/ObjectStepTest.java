@@ -7,7 +7,7 @@ import static dev.quorate.restore.kubernetes.TestObjects.yaml;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.kubernetes.StoredObject;
+import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 
 import org.jspecify.annotations.Nullable;
@@ -50,7 +50,7 @@ class ObjectStepTest {
 
     @Test
     void failsOnlyItsOwnObjectIfARuleThrows() throws Exception {
-        var stored = new StoredObject(yaml("metadata: {annotations: text}"), List.of());
+        var stored = new DecodedObject(yaml("metadata: {annotations: text}"), List.of());
         var step = new ObjectStep(ObjectSelection.Entry.of(key("pods/shop/odd"), stored));
 
         step.guard(() -> step.body.withObject("/metadata/annotations"));
@@ -180,7 +180,7 @@ class ObjectStepTest {
     }
 
     private static ObjectStep step(String path, String fields) {
-        var stored = new StoredObject(yaml(fields), List.of());
+        var stored = new DecodedObject(yaml(fields), List.of());
         return new ObjectStep(ObjectSelection.Entry.of(key(path), stored));
     }
 }

@@ -2,7 +2,7 @@ package dev.quorate.restore.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -20,8 +20,8 @@ final class TestObjects {
     private TestObjects() {}
 
     /// @param path an etcd key without `/registry/`
-    static ObjectKey key(String path) {
-        return ObjectKey.parse(("/registry/" + path).getBytes(UTF_8)).orElseThrow();
+    static ResourceKey key(String path) {
+        return ResourceKey.parse(("/registry/" + path).getBytes(UTF_8)).orElseThrow();
     }
 
     /// Parses the fields of a YAML flow mapping.

@@ -58,9 +58,9 @@ class StagedChangesTest {
         shelf.close();
     }
 
-    private RestoreSource archive() throws Exception {
+    private RestoreRepository archive() throws Exception {
         var holdings = shelf.restorableCatalog();
-        return new RestoreSource(
+        return new RestoreRepository(
                 BackupRepository.open(store, "dev"),
                 shelf.log(),
                 holdings.log(),
@@ -68,7 +68,7 @@ class StagedChangesTest {
     }
 
     /// @return the chain that was used
-    private RestoreChain fetch(RestoreSource archive, long revision) throws Exception {
+    private RestoreChain fetch(RestoreRepository archive, long revision) throws Exception {
         var chosen =
                 shelf.restorableCatalog().chain(TestRepository.LINEAGE, revision).orElseThrow();
         assertThat(chosen.base().manifest().revision()).isEqualTo(400);
@@ -151,7 +151,7 @@ class StagedChangesTest {
                                 .endsWith("--to-revision " + TestRepository.LINEAGE + "@499"));
     }
 
-    private RestoreSource archiveWithUnreadable(String object) throws Exception {
+    private RestoreRepository archiveWithUnreadable(String object) throws Exception {
         var shown =
                 new ForwardingStore(store) {
                     @Override
@@ -164,7 +164,7 @@ class StagedChangesTest {
                     }
                 };
         var holdings = shelf.restorableCatalog();
-        return new RestoreSource(
+        return new RestoreRepository(
                 BackupRepository.open(shown, "dev"),
                 ChangeLog.open(shown, "dev", shelf.key.verifyingKey()),
                 holdings.log(),
@@ -219,7 +219,7 @@ class StagedChangesTest {
         assertThat(changes.leases()).isEqualTo(found.get());
     }
 
-    private void refuses(RestoreSource archive) {
+    private void refuses(RestoreRepository archive) {
         assertThatExceptionOfType(OperatorException.class)
                 .isThrownBy(() -> fetch(archive, 900))
                 .satisfies(refusal ->

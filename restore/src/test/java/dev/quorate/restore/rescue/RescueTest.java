@@ -8,7 +8,7 @@ import dev.quorate.backup.snapshot.SnapshotBytes;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.restore.rescue.RescueResult.Range;
 import dev.quorate.restore.rescue.read.Damage;
-import dev.quorate.restore.rescue.read.DataDirectory;
+import dev.quorate.restore.rescue.read.StoppedMember;
 import dev.quorate.restore.rescue.read.TestMember;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -269,7 +269,7 @@ class RescueTest {
         }
     }
 
-    private RescueResult rescue(List<DataDirectory> members) throws Exception {
+    private RescueResult rescue(List<StoppedMember> members) throws Exception {
         try (var work = new TemporaryDirectory(directory.resolve("work"))) {
             Rescue.Binaries etcd =
                     () -> {

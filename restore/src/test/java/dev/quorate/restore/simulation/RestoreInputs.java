@@ -7,7 +7,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestorePointResolver;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 
 import java.io.IOException;
 import java.util.List;
@@ -39,7 +39,7 @@ record RestoreInputs(
                 Optional.empty());
     }
 
-    RestoreSource archive() {
-        return new RestoreSource(backups, log, catalog.log(), Optional.of(catalog));
+    RestoreRepository archive() {
+        return new RestoreRepository(backups, log, catalog.log(), Optional.of(catalog));
     }
 }

@@ -201,19 +201,19 @@ public record Rebuild(
     ///   compacted
     /// @throws RebuildException if the events end too early or have a gap
     public HashKv hashKv(long at, long compact) throws IOException, InterruptedException {
-        return new RebuildSource(this).hashKv(at, compact);
+        return new RebuildInput(this).hashKv(at, compact);
     }
 
     /// Visits every change from a revision to the target revision, in order. Up to the base's
     /// compact revision, only the entries that survived compaction exist.
     public void forEachEntry(long from, EntryVisitor visitor)
             throws IOException, InterruptedException {
-        new RebuildSource(this).forEachEntry(from, visitor);
+        new RebuildInput(this).forEachEntry(from, visitor);
     }
 
     /// Visits every key that exists at the target revision, in mod revision order.
     public void forEachLive(EntryVisitor visitor) throws IOException, InterruptedException {
-        new RebuildSource(this).forEachLive(visitor);
+        new RebuildInput(this).forEachLive(visitor);
     }
 
     /// Writes the file under a temporary name, verifies it and renames it. A failed or interrupted
@@ -229,7 +229,7 @@ public record Rebuild(
     /// Also does the work of [#forEachLive], if possible in the pass that writes the file.
     public RebuildResult writeTo(Path target, EntryVisitor live)
             throws IOException, InterruptedException {
-        return new RebuildSource(this).writeTo(target, live);
+        return new RebuildInput(this).writeTo(target, live);
     }
 
     private static void require(boolean condition, String what, long value) {

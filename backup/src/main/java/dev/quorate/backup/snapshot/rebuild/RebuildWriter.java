@@ -25,10 +25,10 @@ import java.util.Objects;
 /// renames it.
 final class RebuildWriter {
 
-    private final RebuildSource source;
+    private final RebuildInput source;
     private final Compaction compaction;
 
-    RebuildWriter(RebuildSource source, Compaction compaction) {
+    RebuildWriter(RebuildInput source, Compaction compaction) {
         this.source = source;
         this.compaction = compaction;
     }

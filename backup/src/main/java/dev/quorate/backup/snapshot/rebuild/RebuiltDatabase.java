@@ -35,7 +35,7 @@ final class RebuiltDatabase {
     private static final List<String> COMPACTION_RECORDS =
             List.of("finishedCompactRev", "scheduledCompactRev");
 
-    private final RebuildSource source;
+    private final RebuildInput source;
     private final BoltBuckets base;
     private final Compaction compaction;
     private final HashKvSum sum = new HashKvSum(0, _ -> true);
@@ -46,7 +46,7 @@ final class RebuiltDatabase {
     private List<Long> leasesAssumed = List.of();
 
     /// @param arena must stay open while writing
-    RebuiltDatabase(RebuildSource source, Compaction compaction, Arena arena)
+    RebuiltDatabase(RebuildInput source, Compaction compaction, Arena arena)
             throws SnapshotException {
         this.source = source;
         this.base = source.base();

@@ -22,13 +22,13 @@ import java.util.stream.Stream;
 /// Derives the settings of a client from the settings of an etcd server.
 final class DiscoveredSpec {
     private final ServerSettings settings;
-    private final NodeFiles files;
+    private final MachineFiles files;
     private final Function<Path, Optional<Path>> hostPath;
     private final List<String> notes = new ArrayList<>();
 
     /// @param hostPath translates the paths in the settings
     DiscoveredSpec(
-            ServerSettings settings, NodeFiles files, Function<Path, Optional<Path>> hostPath) {
+            ServerSettings settings, MachineFiles files, Function<Path, Optional<Path>> hostPath) {
         this.settings = settings;
         this.files = files;
         this.hostPath = hostPath;

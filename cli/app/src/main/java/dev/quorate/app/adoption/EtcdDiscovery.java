@@ -36,16 +36,16 @@ public final class EtcdDiscovery {
     private static final String DEBIAN_DEFAULTS = "etc/default/etcd";
 
     private final Path root;
-    private final NodeFiles files;
+    private final MachineFiles files;
     private final String machine;
 
     /// @param root the directory that contains `proc`, `etc` and `var`; `/` except in tests
     public EtcdDiscovery(Path root) {
-        this(root, new NodeFiles.Local(), "this machine");
+        this(root, new MachineFiles.Local(), "this machine");
     }
 
     /// @param machine names the machine in messages
-    EtcdDiscovery(Path root, NodeFiles files, String machine) {
+    EtcdDiscovery(Path root, MachineFiles files, String machine) {
         this.root = root;
         this.files = files;
         this.machine = machine;

@@ -48,7 +48,7 @@ public final class NodeDiscovery {
     private final List<Node> nodes = new ArrayList<>();
 
     /// @param ssh empty for this machine
-    private record Node(Optional<SshTarget> ssh, NodeFiles files, Found found) {
+    private record Node(Optional<SshTarget> ssh, MachineFiles files, Found found) {
         URI url() {
             return found.advertised().orElse(found.spec().endpoints().getFirst());
         }
@@ -94,7 +94,7 @@ public final class NodeDiscovery {
     public Optional<Found> discover(boolean local, List<SshTarget> remote) throws IOException {
         if (local) {
             var found = new EtcdDiscovery(Path.of("/")).discover();
-            nodes.add(new Node(Optional.empty(), new NodeFiles.Local(), found));
+            nodes.add(new Node(Optional.empty(), new MachineFiles.Local(), found));
             if (remote.isEmpty() && !found.spec().restorableOnHosts()) {
                 return Optional.of(found);
             }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 ///
 /// @param root the directory that contains `proc`
 /// @param command the executable and its arguments
-record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
+record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command) {
     /// `UID_MIN` in login.defs(5).
     private static final long FIRST_LOGIN_UID = 1000;
 
@@ -25,7 +25,7 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
     private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+(\\d+)");
 
     /// Lists the etcd servers, in the order of their pids.
-    static List<RunningEtcd> list(NodeFiles files, Path root) {
+    static List<RunningEtcd> list(MachineFiles files, Path root) {
         try {
             return files.processes(root.resolve("proc")).stream()
                     .flatMap(entry -> read(files, root, entry).stream())
@@ -37,7 +37,7 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
         }
     }
 
-    private static Optional<RunningEtcd> read(NodeFiles files, Path root, Path directory) {
+    private static Optional<RunningEtcd> read(MachineFiles files, Path root, Path directory) {
         try {
             var command = strings(files.read(directory.resolve("cmdline")));
             // `etcd gateway` and `etcd grpc-proxy` are not servers.
@@ -179,7 +179,7 @@ record RunningEtcd(NodeFiles files, Path root, long pid, List<String> command) {
     ///
     /// @param source the mounted directory, as a path within its file system
     private record Mount(String device, Path source, Path point) {
-        static List<Mount> of(NodeFiles files, Path file) throws IOException {
+        static List<Mount> of(MachineFiles files, Path file) throws IOException {
             if (!files.isVisible(file)) {
                 return List.of();
             }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /// The files of a node, read as root over SSH. A failure of SSH is unchecked, so that discovery
 /// does not mistake it for a missing file.
-record SshFiles(SshConnection connection) implements NodeFiles {
+record SshFiles(SshConnection connection) implements MachineFiles {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Override

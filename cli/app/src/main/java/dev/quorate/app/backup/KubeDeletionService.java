@@ -9,7 +9,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.IncidentDetector;
 import dev.quorate.restore.kubernetes.ObjectSelection;
 
@@ -31,7 +31,7 @@ public record KubeDeletionService(BackupScope scope) {
     /// @param revisionBefore the last revision before the first of the changes that were searched
     public record Incident(
             String summary,
-            List<ObjectKey> objects,
+            List<ResourceKey> objects,
             Instant time,
             boolean timed,
             String lineage,
@@ -108,7 +108,7 @@ public record KubeDeletionService(BackupScope scope) {
         }
         var resources =
                 objects.stream()
-                        .map(ObjectKey::resource)
+                        .map(ResourceKey::resource)
                         .distinct()
                         .sorted()
                         .collect(Collectors.joining(", "));

@@ -28,7 +28,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.Restorer;
-import dev.quorate.restore.SnapshotSource;
+import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.install.RestoreTool;
 
 import java.io.IOException;
@@ -267,7 +267,7 @@ public record ChangeService(
             Files.deleteIfExists(cluster.state().snapshot(cluster.record().incarnation()));
         }
         if (destroying && cluster.record().state() == State.RESTORING) {
-            new SnapshotSource(cluster, binaries, restoreTool).removePartialFiles();
+            new ScratchSnapshot(cluster, binaries, restoreTool).removePartialFiles();
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.quorate.app.kube;
 
-import dev.quorate.backup.kubernetes.StoredObject;
+import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.restore.kubernetes.ObjectRules;
 
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
     public record FieldChange(String path, @Nullable JsonNode before, @Nullable JsonNode after) {}
 
     /// Returns the object in a form that `kubectl apply` accepts, unless all fields are requested.
-    ObjectNode manifest(StoredObject object, long modRevision) {
+    ObjectNode manifest(DecodedObject object, long modRevision) {
         var json = masked(trimmed(object));
         if (!allFields) {
             ObjectRules.removeAssigned(json);
@@ -44,7 +44,7 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
     }
 
     /// Compares the real values and reports the masked ones, so that a changed password is listed.
-    List<FieldChange> changes(StoredObject before, StoredObject after) {
+    List<FieldChange> changes(DecodedObject before, DecodedObject after) {
         var from = trimmed(before);
         var to = trimmed(after);
         for (var json : List.of(from, to)) {
@@ -68,7 +68,7 @@ public record ObjectPresenter(boolean showSecrets, boolean allFields) {
                 && json.path("apiVersion").asString("").equals("v1");
     }
 
-    private ObjectNode trimmed(StoredObject object) {
+    private ObjectNode trimmed(DecodedObject object) {
         var json = object.json().deepCopy();
         if (!allFields) {
             json.remove("status");

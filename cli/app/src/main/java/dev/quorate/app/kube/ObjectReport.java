@@ -3,7 +3,7 @@ package dev.quorate.app.kube;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.app.kube.ObjectPresenter.FieldChange;
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 
 import java.time.Instant;
 import java.util.List;
@@ -19,7 +19,7 @@ public record ObjectReport<T>(List<T> items, List<String> warnings) {
     /// @param kind empty if the value is unreadable
     /// @param revision the revision of the last change, which is the object's `resourceVersion`
     public record Listed(
-            @JsonUnwrapped ObjectKey key,
+            @JsonUnwrapped ResourceKey key,
             Optional<String> kind,
             long revision,
             Optional<String> created,
@@ -29,7 +29,8 @@ public record ObjectReport<T>(List<T> items, List<String> warnings) {
     ///
     /// @param op `create`, `update` or `delete`
     /// @param changes empty unless the object was updated and both versions are readable
-    public record Difference(@JsonUnwrapped ObjectKey key, String op, List<FieldChange> changes) {}
+    public record Difference(
+            @JsonUnwrapped ResourceKey key, String op, List<FieldChange> changes) {}
 
     /// One write in the history of an object.
     ///

@@ -17,12 +17,12 @@ import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
+import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectFilter;
 import dev.quorate.backup.kubernetes.ObjectGuard;
-import dev.quorate.backup.kubernetes.ObjectKey;
-import dev.quorate.backup.kubernetes.StoredObject;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
 import dev.quorate.io.Sha256;
 import dev.quorate.restore.keys.BackupKey;
@@ -54,10 +54,10 @@ public record ObjectService(
         ObjectPresenter presenter,
         ObjectFilter filter,
         List<String> sourceOptions) {
-    private static final Comparator<ObjectKey> ORDER =
-            Comparator.comparing(ObjectKey::namespace)
-                    .thenComparing(ObjectKey::qualifiedResource)
-                    .thenComparing(ObjectKey::name);
+    private static final Comparator<ResourceKey> ORDER =
+            Comparator.comparing(ResourceKey::namespace)
+                    .thenComparing(ResourceKey::qualifiedResource)
+                    .thenComparing(ResourceKey::name);
 
     /// Lists the objects. One that is unreadable is included, because its labels are unknown.
     public ObjectReport<Listed> list(BackupKeys keys, LabelSelector labels)
@@ -87,7 +87,7 @@ public record ObjectService(
     }
 
     private static Optional<Listed> listed(
-            ObjectKey key, BackupKey stored, StoredObject object, LabelSelector labels) {
+            ResourceKey key, BackupKey stored, DecodedObject object, LabelSelector labels) {
         if (!labels.matches(object)) {
             return Optional.empty();
         }
@@ -104,7 +104,7 @@ public record ObjectService(
     /// Returns the manifest of the one matching object, or no item if the object is unreadable.
     public ObjectReport<ObjectNode> get(BackupKeys keys, ProgressListener progress)
             throws IOException, InterruptedException {
-        var found = new HashMap<ObjectKey, BackupKey>();
+        var found = new HashMap<ResourceKey, BackupKey>();
         forEach(keys, found::put);
         var key = single(found.keySet());
         var stored = Objects.requireNonNull(found.get(key));
@@ -181,10 +181,10 @@ public record ObjectService(
     /// Compares two points. Only the values that differ are held in memory.
     public ObjectReport<Difference> diff(BackupKeys from, BackupKeys to)
             throws IOException, InterruptedException {
-        var digests = new HashMap<ObjectKey, byte[]>();
+        var digests = new HashMap<ResourceKey, byte[]>();
         forEach(from, (key, stored) -> digests.put(key, digest(stored)));
         var items = new ArrayList<Difference>();
-        var updated = new HashMap<ObjectKey, byte[]>();
+        var updated = new HashMap<ResourceKey, byte[]>();
         forEach(
                 to,
                 (key, stored) -> {
@@ -218,7 +218,7 @@ public record ObjectService(
         return Sha256.newDigest().digest(stored.value());
     }
 
-    private void forEach(BackupKeys keys, BiConsumer<ObjectKey, BackupKey> visitor)
+    private void forEach(BackupKeys keys, BiConsumer<ResourceKey, BackupKey> visitor)
             throws IOException, InterruptedException {
         keys.forEach(stored ->
                 decoder.key(stored.key())
@@ -226,8 +226,8 @@ public record ObjectService(
                         .ifPresent(key -> visitor.accept(key, stored)));
     }
 
-    private Optional<StoredObject> decode(
-            ObjectKey key, byte[] etcdKey, byte[] value, Set<String> warnings) {
+    private Optional<DecodedObject> decode(
+            ResourceKey key, byte[] etcdKey, byte[] value, Set<String> warnings) {
         try {
             var object = decoder.decode(etcdKey, value);
             if (!object.unknownFields().isEmpty()) {
@@ -249,7 +249,7 @@ public record ObjectService(
     }
 
     private Optional<ObjectNode> manifest(
-            ObjectKey key, StoredObject object, long revision, Set<String> warnings) {
+            ResourceKey key, DecodedObject object, long revision, Set<String> warnings) {
         try {
             return Optional.of(ObjectGuard.call(() -> presenter.manifest(object, revision)));
         } catch (UnreadableValueException unreadable) {
@@ -260,9 +260,9 @@ public record ObjectService(
 
     /// Returns empty unless both versions are readable.
     private Optional<List<ObjectPresenter.FieldChange>> changes(
-            ObjectKey key,
-            Optional<StoredObject> before,
-            Optional<StoredObject> after,
+            ResourceKey key,
+            Optional<DecodedObject> before,
+            Optional<DecodedObject> after,
             Set<String> warnings) {
         if (before.isEmpty() || after.isEmpty()) {
             return Optional.empty();
@@ -277,7 +277,7 @@ public record ObjectService(
     }
 
     /// Like kubectl, prefers a built-in kind to a custom resource with the same name.
-    private ObjectKey single(Collection<ObjectKey> found) {
+    private ResourceKey single(Collection<ResourceKey> found) {
         var builtIn = found.stream().filter(key -> key.group().isEmpty()).toList();
         var keys = (builtIn.isEmpty() ? found : builtIn).stream().sorted(ORDER).toList();
         if (keys.isEmpty()) {
@@ -303,8 +303,8 @@ public record ObjectService(
     }
 
     private final class History implements HistoryVisitor {
-        private final Map<ObjectKey, List<Version>> versions = new HashMap<>();
-        private final Map<ObjectKey, StoredObject> previous = new HashMap<>();
+        private final Map<ResourceKey, List<Version>> versions = new HashMap<>();
+        private final Map<ResourceKey, DecodedObject> previous = new HashMap<>();
         private final Set<String> warnings = new LinkedHashSet<>();
 
         /// An object can exist without any write in the range, so no match is not an error.
@@ -326,11 +326,11 @@ public record ObjectService(
             decoder.key(event.key()).filter(filter::matches).ifPresent(key -> add(key, event));
         }
 
-        private void add(ObjectKey key, KeyEvent event) {
+        private void add(ResourceKey key, KeyEvent event) {
             var before = Optional.ofNullable(previous.remove(key));
             var after =
                     event.kind() == KeyEvent.Kind.DELETED
-                            ? Optional.<StoredObject>empty()
+                            ? Optional.<DecodedObject>empty()
                             : decode(key, event.key(), event.value(), warnings);
             after.ifPresent(object -> previous.put(key, object));
             var op =

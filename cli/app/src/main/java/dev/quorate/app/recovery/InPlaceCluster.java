@@ -17,7 +17,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
 
 /// The cluster whose data one command replaces, as it was when the command began.
 ///
-/// @param nodes present if the target consists of nodes that Quorate reaches over SSH
+/// @param nodes present if the driver consists of nodes that Quorate reaches over SSH
 /// @param found the record before it was compared with the hosts
 /// @param stored the spec in the state directory
 /// @param spec the spec of the new members, apart from the version
@@ -50,7 +50,7 @@ record InPlaceCluster(
         Cluster handle,
         Options options,
         ProgressListener progress,
-        DataTarget target,
+        InPlaceDriver driver,
         Optional<Nodes> nodes,
         ClusterRecord found,
         ClusterRecord record,
@@ -58,7 +58,7 @@ record InPlaceCluster(
         ClusterSpec spec,
         EtcdVersion version,
         boolean renewing) {
-    /// Returns the rebuild of kubeadm nodes, if the target has nodes.
+    /// Returns the rebuild of kubeadm nodes, if the driver has nodes.
     Optional<ControlPlaneRebuild> rebuild() {
         return nodes.flatMap(Nodes::rebuild);
     }
@@ -214,7 +214,7 @@ record InPlaceCluster(
     }
 
     /// Places the members of a new incarnation.
-    DataTarget.Layout layout(EtcdVersion restored, ClusterRegistry registry)
+    InPlaceDriver.Layout layout(EtcdVersion restored, ClusterRegistry registry)
             throws IOException, InterruptedException {
         var incarnation =
                 Incarnations.after(
@@ -222,7 +222,7 @@ record InPlaceCluster(
                         registry.incarnation(handle.name()),
                         handle.clock().instant());
         try {
-            return target.plan(incarnation, restored);
+            return driver.plan(incarnation, restored);
         } catch (OperatorException refused) {
             if (refused.code() == ErrorCode.HOST_UNREACHABLE && options.specFile().isEmpty()) {
                 ChangeService.requireKnownHostKeys(handle);

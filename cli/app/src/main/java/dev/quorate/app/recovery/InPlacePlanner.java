@@ -24,10 +24,10 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.DataReplacementPlanner;
+import dev.quorate.manager.replace.DataReport;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Phase;
-import dev.quorate.manager.replace.ReplacementPlanner;
-import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
@@ -124,7 +124,7 @@ public final class InPlacePlanner implements Closeable {
     /// @param origin the point at which the new lineage forks
     private record SelectedData(
             Optional<RestoreTarget> named,
-            RecoverySources.Choice choice,
+            RecoverySourceSelector.Choice choice,
             RestoreService.Plan source,
             String origin) {
         boolean namedByFile() {
@@ -168,18 +168,19 @@ public final class InPlacePlanner implements Closeable {
     public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
         Request request =
                 cluster.request(Request.Kind.RESTORE, target.kind() + " " + target.requested());
-        TargetReport report = cluster.target().report();
+        DataReport report = cluster.driver().report();
         if (resumes(request, report)) {
             return resumption(report);
         }
         ClusterView view = cluster.observe();
-        DataTarget.Layout layout = cluster.layout(cluster.version(), registry);
+        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry);
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
                 sources.plan(cluster, point, layout, view.revision(), resources);
         String origin = Restorer.origin(restorePlan(source));
         var data =
-                new SelectedData(Optional.of(target), RecoverySources.Choice.NONE, source, origin);
+                new SelectedData(
+                        Optional.of(target), RecoverySourceSelector.Choice.NONE, source, origin);
         return plan(request, data, report, view, layout);
     }
 
@@ -228,18 +229,18 @@ public final class InPlacePlanner implements Closeable {
 
     private InPlacePlan planFromBest(Request request, Optional<String> from)
             throws IOException, InterruptedException {
-        TargetReport report = cluster.target().report();
+        DataReport report = cluster.driver().report();
         if (resumes(request, report)) {
             return resumption(report);
         }
         Previous state =
-                ReplacementPlanner.source(cluster.record(), report, request)
+                DataReplacementPlanner.source(cluster.record(), report, request)
                         .orElseThrow(this::neverRestored);
         ClusterView view = cluster.observe();
         if (request.kind() == Request.Kind.RECOVERY) {
             cluster.requireNoQuorum(view, from);
         }
-        DataTarget.Layout layout = cluster.layout(cluster.version(), registry);
+        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry);
         SelectedData data = selectBest(state, from, report, view, layout);
         return plan(request, data, report, view, layout);
     }
@@ -256,16 +257,16 @@ public final class InPlacePlanner implements Closeable {
     private SelectedData selectBest(
             Previous state,
             Optional<String> from,
-            TargetReport report,
+            DataReport report,
             ClusterView view,
-            DataTarget.Layout layout)
+            InPlaceDriver.Layout layout)
             throws IOException, InterruptedException {
         var work =
                 new TemporaryDirectory(
                         ScratchDirectory.at(cluster.handle().state().scratch()).newFile());
         resources.push(work::close);
-        RecoverySources.Choice choice =
-                new RecoverySources(cluster, sources.repositories(), binaries, state, work)
+        RecoverySourceSelector.Choice choice =
+                new RecoverySourceSelector(cluster, sources.repositories(), binaries, state, work)
                         .choose(report, view, from);
         RecoverySource selected = choice.selected().orElseThrow();
         RecoverySource.Point point = selected.point().orElseThrow();
@@ -284,7 +285,7 @@ public final class InPlacePlanner implements Closeable {
         return new SelectedData(Optional.empty(), choice, source, origin.toString());
     }
 
-    private boolean resumes(Request request, TargetReport report) throws IOException {
+    private boolean resumes(Request request, DataReport report) throws IOException {
         ClusterRecord record = cluster.record();
         if (request.kind() != Request.Kind.RECOVERY
                 && cluster.wasUnfinished(request)
@@ -294,21 +295,24 @@ public final class InPlacePlanner implements Closeable {
                     "the in-place restore of cluster \"%s\" has already finished",
                     Subcommand.CLUSTER_STATUS.on(cluster.record().name()));
         }
-        return switch (ReplacementPlanner.course(record, report, request, cluster.hasSnapshot())) {
+        return switch (DataReplacementPlanner.course(
+                record, report, request, cluster.hasSnapshot())) {
             case BEGIN -> false;
             case RESUME -> true;
-            case REFUSE -> throw DataReplacement.lost(record, cluster.target().recoversQuorum());
+            case REFUSE -> throw DataReplacement.lost(record, cluster.driver().recoversQuorum());
         };
     }
 
-    private InPlacePlan resumption(TargetReport report) throws IOException, InterruptedException {
+    private InPlacePlan resumption(DataReport report) throws IOException, InterruptedException {
         ClusterRecord record = cluster.record();
         requireBinaries(cluster.version());
         InPlace last = lastReplacement();
-        Phase next = ReplacementPlanner.next(record.restore(), report, cluster.hasSnapshot());
+        Phase next = DataReplacementPlanner.next(record.restore(), report, cluster.hasSnapshot());
         boolean installs = next.compareTo(Phase.SWAP) <= 0;
         Intent.Restore request =
-                installs ? record.restore() : ReplacementPlanner.intact(record.restore(), report);
+                installs
+                        ? record.restore()
+                        : DataReplacementPlanner.intact(record.restore(), report);
         var notes =
                 new ArrayList<>(
                         next == Phase.STAGE ? cluster.planFiles(Optional.empty()) : List.of());
@@ -331,7 +335,7 @@ public final class InPlacePlanner implements Closeable {
                 discards,
                 request.placements(),
                 List.of(),
-                cluster.target().remaining(request, next),
+                cluster.driver().remaining(request, next),
                 notes,
                 Optional.empty(),
                 Optional.empty());
@@ -340,16 +344,16 @@ public final class InPlacePlanner implements Closeable {
     private InPlacePlan plan(
             Request request,
             SelectedData data,
-            TargetReport report,
+            DataReport report,
             ClusterView view,
-            DataTarget.Layout placed)
+            InPlaceDriver.Layout placed)
             throws IOException, InterruptedException {
         ClusterRecord record = cluster.record();
-        RecoverySources.Choice choice = data.choice();
+        RecoverySourceSelector.Choice choice = data.choice();
         RestoreService.Plan source = data.source();
         RestorePlan restore = restorePlan(source);
         EtcdVersion version = restore.options().version();
-        DataTarget.Layout layout =
+        InPlaceDriver.Layout layout =
                 version.equals(cluster.version()) ? placed : cluster.layout(version, registry);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
@@ -403,8 +407,8 @@ public final class InPlacePlanner implements Closeable {
         return point.time().map(RevisionTime::notBefore).orElse(base.takenAt());
     }
 
-    private String unfinishedRestoreNote(TargetReport report) {
-        if (ReplacementPlanner.mayHaveServed(cluster.record(), report)) {
+    private String unfinishedRestoreNote(DataReport report) {
+        if (DataReplacementPlanner.mayHaveServed(cluster.record(), report)) {
             return "This replaces an unfinished restore. Its data is quarantined, and"
                     + " also backed up if its members have quorum.";
         }
@@ -438,7 +442,7 @@ public final class InPlacePlanner implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (var _ = cluster.target()) {
+        try (var _ = cluster.driver()) {
             while (!resources.isEmpty()) {
                 resources.pop().close();
             }

@@ -12,7 +12,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
-import dev.quorate.app.restore.RestoreSources;
+import dev.quorate.app.restore.RestoreFacts;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
@@ -38,8 +38,8 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
+import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.SnapshotRebuilder;
-import dev.quorate.restore.SnapshotSource;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.plan.RestoreChain;
@@ -119,9 +119,9 @@ public final class InPlaceRun {
         EtcdBinaries etcd = binariesFor(confirmed);
         try (HeldLock lock = takeOperationLock();
                 var _ = progress.resumable();
-                var source = new SnapshotSource(handle, etcd, tool)) {
+                var source = new ScratchSnapshot(handle, etcd, tool)) {
             requireUnchangedSincePlan();
-            var replacement = new DataReplacement(handle.state(), cluster.target(), source, lock);
+            var replacement = new DataReplacement(handle.state(), cluster.driver(), source, lock);
             boolean mayBeStopped = false;
             try {
                 if (!confirmed.resumed()) {
@@ -142,12 +142,12 @@ public final class InPlaceRun {
     }
 
     /// Runs the steps after the point of no return. Each of them may be repeated.
-    private InPlaceResult complete(DataReplacement replacement, SnapshotSource source)
+    private InPlaceResult complete(DataReplacement replacement, ScratchSnapshot source)
             throws IOException, InterruptedException {
         ClusterRecord record = handle.record();
         InPlace committed = record.inPlace().orElseThrow();
         Duration untilServing = swapStartAndVerify(replacement, committed);
-        Remedy remaining = cluster.target().conclude(record.restore());
+        Remedy remaining = cluster.driver().conclude(record.restore());
         backUpRestoredData(source, committed);
         ClusterView view = cluster.observe();
         dropLostHosts(view);
@@ -187,10 +187,10 @@ public final class InPlaceRun {
         return plan.work().orElseThrow();
     }
 
-    private void buildSnapshot(SnapshotSource source, Work work)
+    private void buildSnapshot(ScratchSnapshot source, Work work)
             throws IOException, InterruptedException {
         RestorePlan restore = work.restore();
-        RestoreSources backups = work.source().sources();
+        RestoreFacts backups = work.source().sources();
         List<HostSpec> hosts =
                 work.members().stream()
                         .flatMap(member -> cluster.spec().host(member.host()).stream())
@@ -204,7 +204,7 @@ public final class InPlaceRun {
     }
 
     /// [DataReplacement#begin] stages the data, calls back, and then writes the cluster record.
-    private void stageSaveAndCommit(DataReplacement replacement, SnapshotSource source, Work work)
+    private void stageSaveAndCommit(DataReplacement replacement, ScratchSnapshot source, Work work)
             throws IOException, InterruptedException {
         ProgressListener.Scope staging = progress.task("Preparing the data of the new members");
         DataReplacement.Saver beforeCommit =
@@ -262,7 +262,7 @@ public final class InPlaceRun {
     }
 
     /// Without a backup in the new lineage, `--latest` would mean the data that was just replaced.
-    private void backUpRestoredData(SnapshotSource source, InPlace committed)
+    private void backUpRestoredData(ScratchSnapshot source, InPlace committed)
             throws IOException, InterruptedException {
         Optional<Installed> installed = started(committed.at()).flatMap(source::installed);
         var _ =
@@ -324,7 +324,7 @@ public final class InPlaceRun {
 
     /// Adds the state in which a failure has left the cluster, and the way to continue.
     private OperatorException explain(
-            OperatorException failed, SnapshotSource source, boolean mayBeStopped)
+            OperatorException failed, ScratchSnapshot source, boolean mayBeStopped)
             throws IOException {
         if (source.verificationFailed() || failed.code() == ErrorCode.VERIFICATION_FAILED) {
             return InPlaceErrors.unverified(failed, handle.record());
@@ -366,7 +366,7 @@ public final class InPlaceRun {
                 "cannot save the current state, so an undo depends on the quarantined data",
                 backups -> {
                     Optional<String> archived =
-                            RecoverySources.attempt(
+                            RecoverySourceSelector.attempt(
                                     () -> holdArchived(backups, view),
                                     _ -> Optional.<String>empty());
                     if (archived.isPresent()) {

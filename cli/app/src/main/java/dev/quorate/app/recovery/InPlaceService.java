@@ -27,7 +27,7 @@ import java.util.Set;
 /// recover-quorum`.
 public record InPlaceService(
         Clusters clusters,
-        DataTargets targets,
+        InPlaceDrivers targets,
         SourcePlanner sources,
         Repositories repositories,
         ClusterBinaries binaries,
@@ -76,7 +76,7 @@ public record InPlaceService(
         var opened = targets.open(cluster, options, progress);
         for (var member :
                 opened.layout(opened.version(), clusters.registry()).request().placements()) {
-            opened.target().requireSpace(member.host(), DiskSpaceCheck.bytesFor(bytes, 1) - bytes);
+            opened.driver().requireSpace(member.host(), DiskSpaceCheck.bytesFor(bytes, 1) - bytes);
         }
         return true;
     }

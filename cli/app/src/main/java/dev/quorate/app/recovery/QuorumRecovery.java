@@ -17,7 +17,8 @@ import java.util.Optional;
 /// 3. Refuse if the cluster has quorum or may have it ([InPlaceCluster#requireNoQuorum]), or if a
 ///    member cannot be stopped. The operator can override the latter for unreachable hosts.
 /// 4. Copy the data of each surviving member to this machine, and rescue a snapshot from each copy
-///    ([Survivors]). Find the last revision in the backups and the archive ([RecoverySources]).
+///    ([Survivors]). Find the last revision in the backups and the archive
+///    ([RecoverySourceSelector]).
 /// 5. Select the source that the operator has named, or else the one without a known problem that
 ///    has the highest revision. At the same revision, a member is preferred to the backups.
 /// 6. After the operator has confirmed the plan, [InPlaceRun] restores that source on all members,

@@ -7,7 +7,7 @@ import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.plan.RestoreTarget;
 
@@ -29,7 +29,7 @@ public record SourcePlanner(
     RestoreService.Plan plan(
             InPlaceCluster cluster,
             RestoreTarget target,
-            DataTarget.Layout layout,
+            InPlaceDriver.Layout layout,
             long seen,
             Deque<Closeable> resources)
             throws IOException, InterruptedException {

@@ -14,8 +14,8 @@ import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.DurableFiles;
-import dev.quorate.manager.replace.TargetReport.Copy;
-import dev.quorate.manager.replace.TargetReport.Data;
+import dev.quorate.manager.replace.DataReport.Copy;
+import dev.quorate.manager.replace.DataReport.Data;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rescue.BackupComparison;
@@ -23,7 +23,7 @@ import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
 import dev.quorate.restore.rescue.Verdict;
 import dev.quorate.restore.rescue.read.Damage;
-import dev.quorate.restore.rescue.read.DataDirectory;
+import dev.quorate.restore.rescue.read.StoppedMember;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -68,12 +68,12 @@ final class Survivors implements Closeable {
     private final Repositories repositories;
     private final ClusterBinaries binaries;
     private final TemporaryDirectory work;
-    private final Map<DataDirectory, Copy> copies = new LinkedHashMap<>();
+    private final Map<StoppedMember, Copy> copies = new LinkedHashMap<>();
     private final List<RecoverySource> unusable = new ArrayList<>();
     private final boolean automatic;
     private boolean majority;
     private long backedUp;
-    private Optional<DataDirectory> backup = Optional.empty();
+    private Optional<StoppedMember> backup = Optional.empty();
 
     /// @param work keeps the snapshot files
     /// @param automatic whether the operator has named no source
@@ -92,7 +92,7 @@ final class Survivors implements Closeable {
 
     /// @param bytes the size of the database, or 0 if it is unknown
     void fetch(Copy copy, long bytes) throws IOException, InterruptedException {
-        RecoverySources.Reader<Optional<String>> reader =
+        RecoverySourceSelector.Reader<Optional<String>> reader =
                 () -> {
                     copies.put(download(copy, bytes), copy);
                     return Optional.empty();
@@ -102,16 +102,16 @@ final class Survivors implements Closeable {
                 .ifPresent(unusable::add);
     }
 
-    private DataDirectory download(Copy copy, long bytes) throws IOException, InterruptedException {
+    private StoppedMember download(Copy copy, long bytes) throws IOException, InterruptedException {
         var directory = work.resolve(copy.host(), 2 * bytes);
         var task = "Copying the data of %s on host %s".formatted(copy.member(), copy.host());
         try (var _ = cluster.progress().task(task)) {
             Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
-            cluster.target().fetch(copy, directory.resolve("member"));
-            if (!DataDirectory.hasData(directory)) {
+            cluster.driver().fetch(copy, directory.resolve("member"));
+            if (!StoppedMember.hasData(directory)) {
                 throw new IOException("it has neither a database nor a log");
             }
-            return DataDirectory.open(directory);
+            return StoppedMember.open(directory);
         } catch (IOException | OperatorException failed) {
             DurableFiles.deleteTree(directory);
             // Data without a log is reported as missing, but may have a database.
@@ -125,9 +125,9 @@ final class Survivors implements Closeable {
     }
 
     /// A problem of this machine must not make an older source look like the best one.
-    private <T> T attempt(RecoverySources.Reader<T> reader, Function<String, T> otherwise)
+    private <T> T attempt(RecoverySourceSelector.Reader<T> reader, Function<String, T> otherwise)
             throws IOException, InterruptedException {
-        return RecoverySources.attempt(
+        return RecoverySourceSelector.attempt(
                 reader,
                 failed -> {
                     if (automatic
@@ -141,12 +141,12 @@ final class Survivors implements Closeable {
 
     /// Returns the lineage of the members' data, if any log shows the cluster ID.
     Optional<LineageId> lineage(String incarnation) {
-        return DataDirectory.mostRecentFirst(copies.keySet()).stream()
+        return StoppedMember.mostRecentFirst(copies.keySet()).stream()
                 .flatMap(directory -> lineage(directory, incarnation).stream())
                 .findFirst();
     }
 
-    private static Optional<LineageId> lineage(DataDirectory directory, String incarnation) {
+    private static Optional<LineageId> lineage(StoppedMember directory, String incarnation) {
         long id = directory.log().clusterId();
         return id == 0 ? Optional.empty() : Optional.of(LineageId.of(id, incarnation));
     }
@@ -158,8 +158,8 @@ final class Survivors implements Closeable {
     List<RecoverySource> read(String incarnation, LineageId usual, long lastBackedUp)
             throws IOException, InterruptedException {
         backedUp = lastBackedUp;
-        var ranked = DataDirectory.mostRecentFirst(copies.keySet());
-        var related = new ArrayList<DataDirectory>();
+        var ranked = StoppedMember.mostRecentFirst(copies.keySet());
+        var related = new ArrayList<StoppedMember>();
         for (var directory : ranked) {
             if (related.isEmpty() || !directory.foreignTo(ranked.getFirst())) {
                 related.add(directory);
@@ -185,7 +185,7 @@ final class Survivors implements Closeable {
                             ? directory.log().lastAgreedWith(ranked.getFirst().log())
                             : Long.MAX_VALUE;
             sources.add(
-                    RecoverySources.checked(
+                    RecoverySourceSelector.checked(
                             cluster,
                             rescue(copy.member(), copy.host(), List.of(directory), last, lineage),
                             copy.id()));
@@ -195,8 +195,8 @@ final class Survivors implements Closeable {
             var lineage = lineage(incarnation).orElse(usual);
             var all = new ArrayList<>(related);
             if (sources.getFirst().verdict().filter(Verdict::consistent).isEmpty()) {
-                RecoverySources.attempt(
-                                () -> newestBackup(lineage), _ -> Optional.<DataDirectory>empty())
+                RecoverySourceSelector.attempt(
+                                () -> newestBackup(lineage), _ -> Optional.<StoppedMember>empty())
                         .ifPresent(all::add);
             }
             if (all.size() > 1) {
@@ -205,7 +205,8 @@ final class Survivors implements Closeable {
                                 + (all.size() > related.size() ? " and a backup" : "");
                 var combined = rescue(COMBINED, location, all, Long.MAX_VALUE, lineage);
                 for (var directory : related) {
-                    combined = RecoverySources.checked(cluster, combined, copy(directory).id());
+                    combined =
+                            RecoverySourceSelector.checked(cluster, combined, copy(directory).id());
                 }
                 sources.add(combined);
             }
@@ -215,7 +216,7 @@ final class Survivors implements Closeable {
     }
 
     /// Downloads a backup as the database of one more member, so that the logs can continue it.
-    private Optional<DataDirectory> newestBackup(LineageId lineage)
+    private Optional<StoppedMember> newestBackup(LineageId lineage)
             throws IOException, InterruptedException {
         try (var scope = openBackups()) {
             var key = scope.trustedKey().orElseThrow();
@@ -231,8 +232,8 @@ final class Survivors implements Closeable {
                                                     .equals(
                                                             Manifest.Source.restored(
                                                                     found.manifest().revision()))
-                                            ? DataDirectory.openRestored(directory)
-                                            : DataDirectory.open(directory));
+                                            ? StoppedMember.openRestored(directory)
+                                            : StoppedMember.open(directory));
                     break;
                 }
             }
@@ -244,7 +245,7 @@ final class Survivors implements Closeable {
         return cluster.options().openBackups(repositories, cluster.handle().name());
     }
 
-    private Copy copy(DataDirectory directory) {
+    private Copy copy(StoppedMember directory) {
         return Objects.requireNonNull(copies.get(directory));
     }
 
@@ -256,7 +257,7 @@ final class Survivors implements Closeable {
     private RecoverySource rescue(
             String name,
             String location,
-            List<DataDirectory> directories,
+            List<StoppedMember> directories,
             long last,
             LineageId lineage)
             throws IOException, InterruptedException {
@@ -268,7 +269,7 @@ final class Survivors implements Closeable {
     private RecoverySource source(
             String name,
             String location,
-            List<DataDirectory> directories,
+            List<StoppedMember> directories,
             long last,
             LineageId lineage)
             throws IOException, InterruptedException {
@@ -306,12 +307,12 @@ final class Survivors implements Closeable {
                     "its last writes cannot be compared with the backups; pass --identity, or use"
                             + " recover-quorum --from");
         }
-        return directories.stream().anyMatch(DataDirectory::declaredCorrupt)
+        return directories.stream().anyMatch(StoppedMember::declaredCorrupt)
                 ? source.withProblem("has a CORRUPT alarm; used only with recover-quorum --from")
                 : source;
     }
 
-    private RescueResult rescue(String name, List<DataDirectory> directories, long last, Path file)
+    private RescueResult rescue(String name, List<StoppedMember> directories, long last, Path file)
             throws IOException, InterruptedException {
         var minor = directories.getFirst().version().orElse(cluster.version().line());
         var data = ForeignSnapshot.release(minor).orElseThrow();

@@ -8,7 +8,7 @@ import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.restore.rebuild.RevisionBump;
-import dev.quorate.restore.rescue.read.DataDirectory;
+import dev.quorate.restore.rescue.read.StoppedMember;
 
 import tools.jackson.core.JacksonException;
 
@@ -34,7 +34,7 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
     private record Member(String id, String name, List<String> peerUrls) {}
 
     static RescueProcedures of(
-            Path file, EtcdBinaries binaries, List<DataDirectory> directories, Instant now)
+            Path file, EtcdBinaries binaries, List<StoppedMember> directories, Instant now)
             throws IOException {
         var members = members(directories);
         var tool =
@@ -113,14 +113,14 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                 etcd.lines().toList());
     }
 
-    private static Optional<Path> separateLog(List<DataDirectory> directories) {
+    private static Optional<Path> separateLog(List<StoppedMember> directories) {
         return directories.stream()
-                .filter(DataDirectory::onlyLog)
+                .filter(StoppedMember::onlyLog)
                 .findFirst()
-                .map(DataDirectory::dataDir);
+                .map(StoppedMember::dataDir);
     }
 
-    private static String variables(List<Member> members, List<DataDirectory> directories) {
+    private static String variables(List<Member> members, List<StoppedMember> directories) {
         var lines = new StringBuilder();
         var withData = directories.stream().filter(each -> !each.onlyLog()).toList();
         var fallback = new Member("", "default", List.of("http://localhost:2380"));
@@ -159,9 +159,9 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
     }
 
     /// Returns the voters that the most recent directory knows, or none if one is unreadable.
-    private static List<Member> members(List<DataDirectory> directories) throws IOException {
+    private static List<Member> members(List<StoppedMember> directories) throws IOException {
         var members = new ArrayList<Member>();
-        for (var directory : DataDirectory.mostRecentFirst(directories)) {
+        for (var directory : StoppedMember.mostRecentFirst(directories)) {
             for (var stored : directory.members().entrySet()) {
                 try {
                     var json = ResultJson.mapper().readTree(stored.getValue().text());

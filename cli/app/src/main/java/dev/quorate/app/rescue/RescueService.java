@@ -21,7 +21,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
 import dev.quorate.restore.rescue.read.Damage;
-import dev.quorate.restore.rescue.read.DataDirectory;
+import dev.quorate.restore.rescue.read.StoppedMember;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -44,7 +44,7 @@ public final class RescueService implements Closeable {
     private final EtcdInstaller installer;
     private final Machine machine;
     private final InstantSource clock;
-    private final List<DataDirectory> directories = new ArrayList<>();
+    private final List<StoppedMember> directories = new ArrayList<>();
     private final List<Damage> findings = new ArrayList<>();
 
     /// The damage in all directories; none if etcd can read them.
@@ -78,7 +78,7 @@ public final class RescueService implements Closeable {
         var service = new RescueService(installer, machine, clock);
         try (var _ = progress.task("Reading the data directories")) {
             for (var path : paths) {
-                service.add(DataDirectory.open(DataDirectory.containing(path).orElse(path)));
+                service.add(StoppedMember.open(StoppedMember.containing(path).orElse(path)));
             }
             return service;
         } catch (InternalError fault) {
@@ -90,7 +90,7 @@ public final class RescueService implements Closeable {
         }
     }
 
-    private void add(DataDirectory directory) throws IOException {
+    private void add(StoppedMember directory) throws IOException {
         var others = List.copyOf(directories);
         directories.add(directory);
         findings.addAll(Rescue.diagnose(directory));
@@ -106,7 +106,7 @@ public final class RescueService implements Closeable {
         }
     }
 
-    private static Remedy command(DataDirectory directory) {
+    private static Remedy command(StoppedMember directory) {
         return Subcommand.DR_RESCUE.with(directory.path().toString());
     }
 
@@ -278,6 +278,6 @@ public final class RescueService implements Closeable {
 
     @Override
     public void close() {
-        directories.forEach(DataDirectory::close);
+        directories.forEach(StoppedMember::close);
     }
 }

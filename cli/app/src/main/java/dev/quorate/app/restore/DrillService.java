@@ -26,7 +26,7 @@ import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.drill.ObjectCheck;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RebuildOptions;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.IOException;
@@ -43,7 +43,7 @@ public record DrillService(
         InstantSource clock,
         BackupScope scope) {
     /// A planned drill.
-    public record Plan(RestorePlan restore, RestoreSource source) {
+    public record Plan(RestorePlan restore, RestoreRepository source) {
         public EtcdVersion version() {
             return restore.options().version();
         }
@@ -52,7 +52,7 @@ public record DrillService(
     /// Plans a drill of a cluster in the state directory.
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, target, clock, progress);
+        var sources = RestoreFacts.of(scope, target, clock, progress);
         var point = sources.resolve(target).orThrow();
         var options =
                 new RebuildOptions(

@@ -14,7 +14,7 @@ import dev.quorate.app.ResultJson;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
-import dev.quorate.backup.kubernetes.ObjectKey;
+import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.AccessDenied;
@@ -112,7 +112,7 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
             Optional<ObjectDecoder> decoder,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, target, clock, progress);
+        var sources = RestoreFacts.of(scope, target, clock, progress);
         try (var _ = scope.repository().reuse().open();
                 var transfer = progress.transfer()) {
             var point = sources.resolve(target, decoder).orThrow();
@@ -224,7 +224,7 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
         selection.forEach(key -> {
             if (BackupKey.isKubernetesObject(key.key(), key.value())) {
                 var command =
-                        ObjectKey.parse(key.key())
+                        ResourceKey.parse(key.key())
                                 .map(object ->
                                         selection.keys().scope() instanceof KeyScope.Key
                                                         || object.namespace().isEmpty()

@@ -39,11 +39,11 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
         }
     }
 
-    RestorePlan plan(RestoreSources sources) throws IOException, InterruptedException {
+    RestorePlan plan(RestoreFacts sources) throws IOException, InterruptedException {
         return plan(sources, sources.resolve(request.target()).orThrow());
     }
 
-    RestorePlan plan(RestoreSources sources, RestorePoint point) throws IOException {
+    RestorePlan plan(RestoreFacts sources, RestorePoint point) throws IOException {
         var bump = request.bump(sources.highestRevision());
         // An in-place restore may have to work while the cluster is down and cannot change its
         // version first.
@@ -59,7 +59,7 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
 
     /// Plans from the checkpoint of an interrupted restore, which stays valid even if the archive
     /// has grown.
-    RestorePlan resume(RestoreSources sources, String source, Unfinished unfinished)
+    RestorePlan resume(RestoreFacts sources, String source, Unfinished unfinished)
             throws IOException, InterruptedException {
         if (unfinished.checkpoint().isEmpty()) {
             return plan(sources);

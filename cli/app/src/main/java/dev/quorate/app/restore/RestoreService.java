@@ -55,7 +55,7 @@ public record RestoreService(
     /// A restore that has passed its checks and is ready to be applied.
     ///
     /// @param resumed whether an interrupted restore has already run steps with this spec
-    public record Plan(RestorePreview.Reachable preview, RestoreSources sources, boolean resumed) {}
+    public record Plan(RestorePreview.Reachable preview, RestoreFacts sources, boolean resumed) {}
 
     /// Describes a restore without changing anything, or reports why the target is unreachable.
     ///
@@ -63,7 +63,7 @@ public record RestoreService(
     public RestorePreview preview(
             RestoreRequest request, boolean inspect, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, request.target(), clock, progress);
+        var sources = RestoreFacts.of(scope, request.target(), clock, progress);
         var resolution = sources.resolve(request.target());
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(request.target(), unreachable);
@@ -98,7 +98,7 @@ public record RestoreService(
     /// Like [#preview], but has no destination and never downloads a snapshot to summarize it.
     public RestorePreview outline(RestoreTarget target) throws IOException, InterruptedException {
         var request = new RestoreRequest(target, new Undecided(), Optional.empty(), false, false);
-        var sources = RestoreSources.of(scope, request.target(), clock, ProgressListener.NONE);
+        var sources = RestoreFacts.of(scope, request.target(), clock, ProgressListener.NONE);
         var resolution = sources.resolve(target);
         if (resolution instanceof Resolution.Unreachable unreachable) {
             return RestorePreview.Unreachable.of(target, unreachable);
@@ -128,7 +128,7 @@ public record RestoreService(
     }
 
     private ManagedSpec spec(
-            NewCluster cluster, RestoreSources sources, RestorePlan plan, ProgressListener progress)
+            NewCluster cluster, RestoreFacts sources, RestorePlan plan, ProgressListener progress)
             throws IOException, InterruptedException {
         // A store in the spec of a lost manager may be lost too, or need other options here.
         var source =
@@ -146,7 +146,7 @@ public record RestoreService(
     /// @param lockTimeout how long to wait for another command that is creating the same cluster
     public Plan plan(RestoreRequest request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreSources.of(scope, request.target(), clock, progress);
+        var sources = RestoreFacts.of(scope, request.target(), clock, progress);
         return switch (request.destination()) {
             case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> planFile(request, sources, file);
@@ -158,7 +158,7 @@ public record RestoreService(
         };
     }
 
-    private Plan planSnapshot(RestoreRequest request, RestoreSources sources)
+    private Plan planSnapshot(RestoreRequest request, RestoreFacts sources)
             throws IOException, InterruptedException {
         var plan = new RestorePlanner(clusters, request).plan(sources);
         scope.repository().requireDecryptable(plan.point().chain().base().manifest());
@@ -174,7 +174,7 @@ public record RestoreService(
                 false);
     }
 
-    private Plan planFile(RestoreRequest request, RestoreSources sources, Path file)
+    private Plan planFile(RestoreRequest request, RestoreFacts sources, Path file)
             throws IOException, InterruptedException {
         var plan = planSnapshot(request, sources);
         if (Files.exists(file)) {
@@ -197,7 +197,7 @@ public record RestoreService(
 
     private Plan planCluster(
             RestoreRequest request,
-            RestoreSources sources,
+            RestoreFacts sources,
             NewCluster cluster,
             ProgressListener progress)
             throws IOException, InterruptedException {
@@ -232,7 +232,7 @@ public record RestoreService(
 
     private RestorePreview.Reachable describe(
             RestoreRequest request,
-            RestoreSources sources,
+            RestoreFacts sources,
             RestorePlan plan,
             Optional<ManagedSpec> spec,
             Optional<RestoreContents> contents,
@@ -253,7 +253,7 @@ public record RestoreService(
     /// @param running whether the running cluster has the data of the restore point
     private RestorePreview.Reachable describe(
             RestoreRequest request,
-            RestoreSources sources,
+            RestoreFacts sources,
             RestorePlan plan,
             Optional<ManagedSpec> spec,
             Optional<RestoreContents> contents,

@@ -37,7 +37,7 @@ import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.restore.rescue.read.DataDirectory;
+import dev.quorate.restore.rescue.read.StoppedMember;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -300,7 +300,7 @@ public record SnapshotFileService(
     /// A member's database lacks the last acknowledged writes, which are only in its log.
     private Path withLog(Path file, TemporaryDirectory work, ProgressListener progress)
             throws IOException, InterruptedException {
-        if (DataDirectory.containing(file).isEmpty()) {
+        if (StoppedMember.containing(file).isEmpty()) {
             return file;
         }
         try (var rescue = RescueService.open(installer, machine, clock, List.of(file), progress)) {

@@ -37,7 +37,7 @@ import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.maintenance.DefragService;
 import dev.quorate.app.maintenance.LoadTestService;
 import dev.quorate.app.notify.NotificationService;
-import dev.quorate.app.recovery.DataTargets;
+import dev.quorate.app.recovery.InPlaceDrivers;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.recovery.ManagerRecovery;
@@ -209,7 +209,7 @@ public final class Services {
     public InPlaceService inPlace() {
         return new InPlaceService(
                 clusters,
-                new DataTargets(changes(), specs(), repositories(), variables),
+                new InPlaceDrivers(changes(), specs(), repositories(), variables),
                 new SourcePlanner(repositories(), snapshotFiles(), this::restores),
                 repositories(),
                 clusterBinaries(),

@@ -3,7 +3,7 @@ package dev.quorate.app.kube;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.kube.ObjectPresenter.FieldChange;
-import dev.quorate.backup.kubernetes.StoredObject;
+import dev.quorate.backup.kubernetes.DecodedObject;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,12 +66,12 @@ class ObjectPresenterTest {
                 .contains("metadata.generation", "status.ready");
     }
 
-    private static StoredObject secret(String fields) {
+    private static DecodedObject secret(String fields) {
         return object("{'apiVersion': 'v1', 'kind': 'Secret', " + fields + "}");
     }
 
-    private static StoredObject object(String json) {
-        return new StoredObject(
+    private static DecodedObject object(String json) {
+        return new DecodedObject(
                 (ObjectNode) new JsonMapper().readTree(json.replace('\'', '"')), List.of());
     }
 }

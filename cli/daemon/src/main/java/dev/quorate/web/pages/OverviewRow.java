@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 ///
 /// @param causes why the verdict is not `HEALTHY`
 record OverviewRow(
-        LiveStatus.Entry entry, Verdict verdict, List<String> causes, List<BackupDay> days) {
+        LiveStatus.Entry entry, HealthLabel verdict, List<String> causes, List<BackupDay> days) {
     static final Comparator<OverviewRow> PROBLEMS_FIRST =
             Comparator.comparing(OverviewRow::verdict).thenComparing(row -> row.entry().name());
 
@@ -25,10 +25,10 @@ record OverviewRow(
                         .filter(incident -> incident.first().needsAttention())
                         .map(Incident::summary);
         var causes =
-                Stream.concat(Verdict.staleness(entry, now).stream(), conditions)
+                Stream.concat(HealthLabel.staleness(entry, now).stream(), conditions)
                         .distinct()
                         .map(Text::printable);
-        return new OverviewRow(entry, Verdict.of(entry, now), causes.toList(), days);
+        return new OverviewRow(entry, HealthLabel.of(entry, now), causes.toList(), days);
     }
 
     /// Says in words what the strip of backup results shows.

@@ -147,7 +147,7 @@ public record ExternalNode(
         try {
             var call = List.of("copy_data", quarantine.orElse("."));
             run("copy the data", call, _ -> {}, COPY_MAX, Optional.of(archive));
-            Download.unpack(archive, target);
+            TarExtractor.unpack(archive, target);
         } finally {
             Files.deleteIfExists(archive);
         }

@@ -44,7 +44,7 @@ public record ServingProcess(SshConnection node, String address, int port) {
             if (result.exitCode() != 0) {
                 throw new IOException(said);
             }
-            Download.unpack(archive, target);
+            TarExtractor.unpack(archive, target);
             return said;
         } finally {
             Files.deleteIfExists(archive);

@@ -339,7 +339,7 @@ public final class SshHost implements Hosts {
                             COPY_MAX,
                             Optional.of(archive));
             succeeded(host, "copy the data", result);
-            Download.unpack(archive, target);
+            TarExtractor.unpack(archive, target);
         } finally {
             Files.deleteIfExists(archive);
         }

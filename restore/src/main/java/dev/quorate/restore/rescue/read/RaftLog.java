@@ -26,8 +26,8 @@ public final class RaftLog {
     /// @param data the encoded request, or the change of membership
     public record Entry(long index, long term, Bytes data) {
 
-        public Request request() {
-            return Request.of(data);
+        public RaftRequest request() {
+            return RaftRequest.of(data);
         }
     }
 

@@ -141,7 +141,7 @@ class DiagnosisTest {
 
         var error =
                 catchThrowableOfType(
-                        OperatorException.class, () -> DataDirectory.open(path).close());
+                        OperatorException.class, () -> StoppedMember.open(path).close());
 
         assertThat(error).hasMessageContainingAll(path + " is not an etcd data directory", cause);
         assertThat(error.failure().exitCode()).isEqualTo(2);

@@ -139,8 +139,8 @@ public final class TestMember {
         return directory.resolve("member/wal/1-64.wal");
     }
 
-    public DataDirectory open() throws IOException {
-        return DataDirectory.open(directory);
+    public StoppedMember open() throws IOException {
+        return StoppedMember.open(directory);
     }
 
     private static byte[] put(String key) {

@@ -17,7 +17,7 @@ import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.RevisionBump;
 import dev.quorate.restore.rebuild.StagedInputs;
 
@@ -123,7 +123,7 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
                         .resolve(target)
                         .orThrow();
         var source =
-                new RestoreSource(
+                new RestoreRepository(
                         world.repository(store).withIdentities(world.identities),
                         log,
                         history.log(),

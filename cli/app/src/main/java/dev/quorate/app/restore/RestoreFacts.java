@@ -38,7 +38,7 @@ import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.SnapshotHistorySearch;
 import dev.quorate.restore.plan.SnapshotHistorySearch.Generation;
-import dev.quorate.restore.rebuild.RestoreSource;
+import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
 
 import org.jspecify.annotations.Nullable;
@@ -53,7 +53,7 @@ import java.util.Optional;
 
 /// The inputs for planning a restore: the current contents of the backup store, and the revision of
 /// the source cluster if it is running.
-public final class RestoreSources implements SnapshotHistorySearch {
+public final class RestoreFacts implements SnapshotHistorySearch {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     private final BackupScope scope;
@@ -71,7 +71,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
 
     private @Nullable ScratchDirectory scratch;
 
-    private RestoreSources(
+    private RestoreFacts(
             BackupScope scope,
             BranchSelector.Selection branch,
             long highestStored,
@@ -88,7 +88,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
         this.live = live;
     }
 
-    static RestoreSources of(
+    static RestoreFacts of(
             BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var _ = progress.task("Reading the backup store and the cluster")) {
@@ -96,7 +96,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
         }
     }
 
-    private static RestoreSources read(
+    private static RestoreFacts read(
             BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         // Read before the backup store, because a running archiver advances it.
@@ -113,7 +113,7 @@ public final class RestoreSources implements SnapshotHistorySearch {
         var branch = select(scope, all, target);
         var history = branch.history();
         var live = live(scope, clock);
-        return new RestoreSources(
+        return new RestoreFacts(
                 scope,
                 branch,
                 new RestorableCatalog(all.backups(), all.log(), Optional.of(key)).highestRevision(),
@@ -321,8 +321,8 @@ public final class RestoreSources implements SnapshotHistorySearch {
     /// Returns the source for a target. A named backup gets no fallback, because another backup may
     /// have different users and roles.
 
-    public RestoreSource source(RestoreTarget target) {
-        return new RestoreSource(
+    public RestoreRepository source(RestoreTarget target) {
+        return new RestoreRepository(
                 scope.repository(),
                 log,
                 catalog.log(),

@@ -7,7 +7,7 @@ import java.io.IOException;
 
 /// The verified snapshot that a replacement installs. It is the same for a point in the backups, a
 /// snapshot file and a member's data.
-public interface DataSource extends RestoredData {
+public interface ReplacementSnapshot extends RestoredData {
     /// Returns the etcd release that runs the restored data.
     EtcdBinaries binaries();
 

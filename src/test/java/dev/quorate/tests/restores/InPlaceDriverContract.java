@@ -5,21 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.install.EtcdReleases;
-import dev.quorate.manager.replace.DataSource;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.DataReplacementPlanner;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Phase;
-import dev.quorate.manager.replace.ReplacementPlanner;
+import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
-import dev.quorate.restore.SnapshotSource;
+import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.Quorate;
@@ -39,10 +39,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The behavior that [ReplacementPlanner] relies on, for every [DataTarget].
-public abstract class DataTargetContract {
-    protected static final ManagedTarget.Options OPTIONS =
-            new ManagedTarget.Options(
+/// The behavior that [DataReplacementPlanner] relies on, for every [InPlaceDriver].
+public abstract class InPlaceDriverContract {
+    protected static final ManagedDriver.Options OPTIONS =
+            new ManagedDriver.Options(
                     "restore", "test", Duration.ofMinutes(15), false, OperationListener.none());
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
@@ -52,7 +52,7 @@ public abstract class DataTargetContract {
     protected abstract void start() throws Exception;
 
     /// Opens the target as a new process would.
-    protected abstract DataTarget open(Cluster cluster) throws Exception;
+    protected abstract InPlaceDriver open(Cluster cluster) throws Exception;
 
     @Test
     void reportsEveryPhaseAndRepeatsItWithoutHarm(@TempDir Path directory) throws Exception {
@@ -97,7 +97,7 @@ public abstract class DataTargetContract {
                                                     Optional.empty())));
             try (var lock = cluster.lock(Role.OPERATION, "restore", "test");
                     var source =
-                            new SnapshotSource(
+                            new ScratchSnapshot(
                                     cluster,
                                     EtcdReleases.on(services.machine())
                                             .findMinor(target.version())
@@ -108,7 +108,7 @@ public abstract class DataTargetContract {
             }
 
             var report = open(cluster).report();
-            assertThat(ReplacementPlanner.next(request, report, false)).isEqualTo(Phase.DONE);
+            assertThat(DataReplacementPlanner.next(request, report, false)).isEqualTo(Phase.DONE);
             assertThat(report.runs(old)).isFalse();
             assertThat(report.staged()).isEmpty();
             var quarantined = report.copiesOf(old);
@@ -149,15 +149,20 @@ public abstract class DataTargetContract {
     }
 
     private static void stagesAndDiscardsWhileOldMembersRun(
-            DataTarget target, Intent.Restore request, DataSource source, HeldLock lock, String old)
+            InPlaceDriver target,
+            Intent.Restore request,
+            ReplacementSnapshot source,
+            HeldLock lock,
+            String old)
             throws Exception {
         target.apply(Phase.STAGE, request, source, lock);
-        assertThat(ReplacementPlanner.next(request, target.report(), true)).isEqualTo(Phase.STOP);
+        assertThat(DataReplacementPlanner.next(request, target.report(), true))
+                .isEqualTo(Phase.STOP);
 
         target.discard(request, source, lock);
 
         var report = target.report();
-        assertThat(ReplacementPlanner.next(request, report, true)).isEqualTo(Phase.STAGE);
+        assertThat(DataReplacementPlanner.next(request, report, true)).isEqualTo(Phase.STAGE);
         assertThat(report.runs(old)).isTrue();
         assertThat(report.copiesOf(old))
                 .hasSameSizeAs(request.placements())
@@ -165,7 +170,7 @@ public abstract class DataTargetContract {
     }
 
     private static void advancesThroughThePhases(
-            DataTarget target, Intent.Restore request, DataSource source, HeldLock lock)
+            InPlaceDriver target, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws Exception {
         var unverified = true;
         var phase = Phase.STAGE;
@@ -177,7 +182,7 @@ public abstract class DataTargetContract {
                 target.apply(phase, request, source, lock);
                 target.apply(phase, request, source, lock);
             }
-            var next = ReplacementPlanner.next(request, target.report(), unverified);
+            var next = DataReplacementPlanner.next(request, target.report(), unverified);
             assertThat(next).isGreaterThan(phase).isNotEqualTo(Phase.LOST);
             phase = next;
         }

@@ -2,9 +2,9 @@ package dev.quorate.manager.replace;
 
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.replace.TargetReport.Activity;
-import dev.quorate.manager.replace.TargetReport.Copy;
-import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.replace.DataReport.Activity;
+import dev.quorate.manager.replace.DataReport.Copy;
+import dev.quorate.manager.replace.DataReport.Stage;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
@@ -21,10 +21,10 @@ import java.util.stream.Stream;
 /// Decides how a replacement of data continues. All methods are pure functions.
 ///
 /// The record says what was asked for, and may be outdated. Progress comes only from the
-/// [TargetReport]. The rules rely on the order of the phases: no new member starts before all of
-/// them have their data.
-public final class ReplacementPlanner {
-    private ReplacementPlanner() {}
+/// [DataReport]. The rules rely on the order of the phases: no new member starts before all of them
+/// have their data.
+public final class DataReplacementPlanner {
+    private DataReplacementPlanner() {}
 
     /// What a command does about the cluster's last replacement.
     public enum Course {
@@ -39,7 +39,7 @@ public final class ReplacementPlanner {
     /// Returns the next phase.
     ///
     /// @param unverified whether a snapshot remains to be compared with the members
-    public static Phase next(Intent.Restore request, TargetReport report, boolean unverified) {
+    public static Phase next(Intent.Restore request, DataReport report, boolean unverified) {
         var incarnation = request.incarnation();
         var intact =
                 intact(request, report).placements().stream()
@@ -70,7 +70,7 @@ public final class ReplacementPlanner {
     }
 
     /// Returns the request without the members that lack its data or are unreachable.
-    public static Intent.Restore intact(Intent.Restore request, TargetReport report) {
+    public static Intent.Restore intact(Intent.Restore request, DataReport report) {
         return new Intent.Restore(
                 request.incarnation(),
                 request.placements().stream()
@@ -78,7 +78,7 @@ public final class ReplacementPlanner {
                         .toList());
     }
 
-    private static boolean started(String incarnation, TargetReport report) {
+    private static boolean started(String incarnation, DataReport report) {
         return report.hosts().stream()
                 .anyMatch(at -> at.incarnation().equals(incarnation) && at.started());
     }
@@ -89,7 +89,7 @@ public final class ReplacementPlanner {
     /// @param record the result of [#current]
     /// @param snapshot whether the snapshot of the record's incarnation exists
     public static Course course(
-            ClusterRecord record, TargetReport report, Request asked, boolean snapshot) {
+            ClusterRecord record, DataReport report, Request asked, boolean snapshot) {
         if (record.state() != State.RESTORING
                 || !(asked.equals(record.inPlace().orElseThrow().request())
                         || asked.equals(Request.RECOVERY))) {
@@ -117,7 +117,7 @@ public final class ReplacementPlanner {
 
     /// Requires proof that no quorum of the new members has existed. Empty hosts are no proof: they
     /// may have been wiped after they served, and the same incarnation would reuse their revisions.
-    static boolean mayInstall(Intent.Restore request, TargetReport report) {
+    static boolean mayInstall(Intent.Restore request, DataReport report) {
         var incarnation = request.incarnation();
         return report.staged().containsValue(incarnation)
                 || mostNeverStarted(request, report)
@@ -126,7 +126,7 @@ public final class ReplacementPlanner {
                         .anyMatch(found -> !found.isEmpty() && !found.equals(incarnation));
     }
 
-    private static boolean mostNeverStarted(Intent.Restore request, TargetReport report) {
+    private static boolean mostNeverStarted(Intent.Restore request, DataReport report) {
         long never =
                 request.placements().stream()
                         .map(at -> report.on(at.host()))
@@ -137,7 +137,7 @@ public final class ReplacementPlanner {
     }
 
     /// Returns whether clients may have written to the record's incarnation.
-    public static boolean mayHaveServed(ClusterRecord record, TargetReport report) {
+    public static boolean mayHaveServed(ClusterRecord record, DataReport report) {
         return record.state() != State.RESTORING
                 || (started(record.incarnation(), report)
                         && !mostNeverStarted(record.restore(), report));
@@ -148,7 +148,7 @@ public final class ReplacementPlanner {
     ///
     /// @param saved the backup of the record's incarnation that was just taken
     public static Previous replaced(
-            ClusterRecord record, TargetReport report, Optional<String> saved) {
+            ClusterRecord record, DataReport report, Optional<String> saved) {
         return mayHaveServed(record, report)
                 ? new Previous(record.incarnation(), saved)
                 : record.inPlace().orElseThrow().previous();
@@ -157,7 +157,7 @@ public final class ReplacementPlanner {
     /// Returns the state whose best copy an undo or a quorum recovery restores. Returns empty for a
     /// restore, which names its source, and for an undo of a cluster that was never replaced.
     public static Optional<Previous> source(
-            ClusterRecord record, TargetReport report, Request asked) {
+            ClusterRecord record, DataReport report, Request asked) {
         return switch (asked.kind()) {
             case RESTORE -> Optional.empty();
             case RECOVERY -> Optional.of(replaced(record, report, Optional.empty()));
@@ -177,7 +177,7 @@ public final class ReplacementPlanner {
     /// @param backedUp incarnations that the backup store knows; may be incomplete
     /// @param unverified whether a snapshot remains to be compared with the record's incarnation
     public static ClusterRecord current(
-            ClusterRecord record, TargetReport report, Set<String> backedUp, boolean unverified) {
+            ClusterRecord record, DataReport report, Set<String> backedUp, boolean unverified) {
         if (record.state() != State.ACTIVE && record.state() != State.RESTORING) {
             return record;
         }
@@ -205,7 +205,7 @@ public final class ReplacementPlanner {
     }
 
     /// Returns the incarnations that are known to have had a quorum.
-    private static Set<String> served(TargetReport report, Set<String> backedUp) {
+    private static Set<String> served(DataReport report, Set<String> backedUp) {
         var served = new HashSet<>(backedUp);
         var once = new HashSet<String>();
         Stream.concat(report.hosts().stream(), report.quarantined().stream())
@@ -218,7 +218,7 @@ public final class ReplacementPlanner {
     /// Describes a replacement that the record does not know. Ordinary repair can complete it for
     /// managed members, but not for those of an external cluster.
     private static ClusterRecord unrecorded(
-            ClusterRecord record, TargetReport report, String incarnation, Set<String> served) {
+            ClusterRecord record, DataReport report, String incarnation, Set<String> served) {
         var recorded = replaced(record, report, Optional.empty());
         var previous =
                 served.stream()

@@ -24,14 +24,14 @@ import java.util.stream.Collectors;
 /// @param corrupt the segments found to be corrupt
 /// @param leases the leases that an interrupted restore used, because segments merged since then
 ///   also contain later ones; empty to read them from the segments
-public record RestoreSource(
+public record RestoreRepository(
         BackupRepository backups,
         ChangeLog log,
         LogCatalog catalog,
         Optional<RestorableCatalog> fallbacks,
         Set<ObjectKey> corrupt,
         Optional<ArchivedLeases> leases) {
-    public RestoreSource(
+    public RestoreRepository(
             BackupRepository backups,
             ChangeLog log,
             LogCatalog catalog,
@@ -39,25 +39,25 @@ public record RestoreSource(
         this(backups, log, catalog, fallbacks, Set.of(), Optional.empty());
     }
 
-    public RestoreSource(BackupRepository backups, ChangeLog log, LogCatalog catalog) {
+    public RestoreRepository(BackupRepository backups, ChangeLog log, LogCatalog catalog) {
         this(backups, log, catalog, Optional.empty());
     }
 
     /// Returns a copy that allows no fallback to another chain.
-    public RestoreSource withoutFallback() {
-        return new RestoreSource(backups, log, catalog, Optional.empty(), corrupt, leases);
+    public RestoreRepository withoutFallback() {
+        return new RestoreRepository(backups, log, catalog, Optional.empty(), corrupt, leases);
     }
 
     /// Returns a copy for resuming after a member already has its data.
     ///
     /// @param found the leases in that data
-    public RestoreSource resuming(Optional<ArchivedLeases> found) {
-        return new RestoreSource(backups, log, catalog, Optional.empty(), corrupt, found);
+    public RestoreRepository resuming(Optional<ArchivedLeases> found) {
+        return new RestoreRepository(backups, log, catalog, Optional.empty(), corrupt, found);
     }
 
     /// Returns a copy without the given segments. Lists the archive again, because missing segments
     /// may have been merged.
-    RestoreSource without(List<Unusable> more) throws IOException {
+    RestoreRepository without(List<Unusable> more) throws IOException {
         var now = log.catalog();
         // A merged segment starts where its first part did. Segments of another branch must stay
         // out.
@@ -71,7 +71,7 @@ public record RestoreSource(
                         .collect(Collectors.toSet());
         var keys = new HashSet<>(corrupt);
         more.forEach(unusable -> keys.add(unusable.key()));
-        return new RestoreSource(
+        return new RestoreRepository(
                 backups,
                 log,
                 catalog.withSegments(
@@ -88,8 +88,8 @@ public record RestoreSource(
     }
 
     /// Returns a copy without the given backup.
-    RestoreSource without(Backup base) {
-        return new RestoreSource(
+    RestoreRepository without(Backup base) {
+        return new RestoreRepository(
                 backups, log, catalog, fallbacks.map(all -> all.without(base)), corrupt, leases);
     }
 

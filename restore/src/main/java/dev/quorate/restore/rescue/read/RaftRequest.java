@@ -9,7 +9,7 @@ import java.util.List;
 /// @param number the lease ID of a grant or revocation, or the revision of a compaction
 /// @param puts those of both branches of a transaction; likewise `deletes`
 /// @param guards the comparisons of a transaction that expect one exact number for one key
-public record Request(
+public record RaftRequest(
         Kind kind, long number, List<Put> puts, List<Delete> deletes, List<Guard> guards) {
 
     private static final int HEADER = 100;
@@ -50,7 +50,7 @@ public record Request(
         MOD_REVISION
     }
 
-    static Request of(Bytes data) {
+    static RaftRequest of(Bytes data) {
         var fields = new Message(data);
         int highest = fields.highest();
         if (!fields.has(HEADER) || highest >= CLUSTER_FIRST) {
@@ -61,7 +61,7 @@ public record Request(
         }
         if (fields.has(4) || fields.has(5) || fields.has(6)) {
             var request =
-                    new Request(
+                    new RaftRequest(
                             Kind.KEYS, 0, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
             request.addOperation(fields, 4, 0);
             return request;
@@ -78,8 +78,8 @@ public record Request(
         return of(fields.message(10).number(1) > 0 ? Kind.ALARM : Kind.OTHER, 0);
     }
 
-    private static Request of(Kind kind, long number) {
-        return new Request(kind, number, List.of(), List.of(), List.of());
+    private static RaftRequest of(Kind kind, long number) {
+        return new RaftRequest(kind, number, List.of(), List.of(), List.of());
     }
 
     /// @param put the field of a put. Those of a delete and a transaction follow it.

@@ -6,6 +6,7 @@ import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.host.ssh.ExternalNode.Layout;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
@@ -19,15 +20,15 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.DataReplacement;
-import dev.quorate.manager.replace.DataSource;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.DataReport;
+import dev.quorate.manager.replace.DataReport.Activity;
+import dev.quorate.manager.replace.DataReport.Copy;
+import dev.quorate.manager.replace.DataReport.Data;
+import dev.quorate.manager.replace.DataReport.Stage;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
-import dev.quorate.manager.replace.TargetReport;
-import dev.quorate.manager.replace.TargetReport.Activity;
-import dev.quorate.manager.replace.TargetReport.Copy;
-import dev.quorate.manager.replace.TargetReport.Data;
-import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -53,8 +54,8 @@ import java.util.stream.Stream;
 
 /// The members of a managed cluster, as the target of a replacement. The planner takes all steps
 /// from `STOP` to `PUBLISH` in one operation.
-public final class ManagedTarget implements DataTarget {
-    private static final Logger LOG = LoggerFactory.getLogger(ManagedTarget.class);
+public final class ManagedDriver implements InPlaceDriver {
+    private static final Logger LOG = LoggerFactory.getLogger(ManagedDriver.class);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
     private final ClusterContext context;
@@ -81,7 +82,7 @@ public final class ManagedTarget implements DataTarget {
             OperationListener steps) {}
 
     /// @param spec must be stored before any phase after `STAGE`
-    public ManagedTarget(ClusterContext context, ManagedSpec spec, Options options) {
+    public ManagedDriver(ClusterContext context, ManagedSpec spec, Options options) {
         this.context = context;
         this.spec = spec;
         this.options = options;
@@ -94,8 +95,8 @@ public final class ManagedTarget implements DataTarget {
                         || view.hosts().stream().anyMatch(HostView::fromLaterRestore))
                 && DataReplacement.catchUp(
                         context.state(),
-                        new TargetReport(
-                                view.hosts().stream().map(ManagedTarget::copy).toList(),
+                        new DataReport(
+                                view.hosts().stream().map(ManagedDriver::copy).toList(),
                                 List.of(),
                                 Map.of()),
                         () ->
@@ -119,13 +120,13 @@ public final class ManagedTarget implements DataTarget {
     }
 
     @Override
-    public TargetReport report() throws IOException, InterruptedException {
+    public DataReport report() throws IOException, InterruptedException {
         reported =
                 context.observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.CHANGE);
         return report(context, reported, Map.copyOf(staged));
     }
 
-    private static TargetReport report(
+    private static DataReport report(
             ClusterContext context, ClusterView view, Map<String, String> staged)
             throws IOException {
         var owner = context.owner();
@@ -149,8 +150,8 @@ public final class ManagedTarget implements DataTarget {
                 }
             }
         }
-        return new TargetReport(
-                view.hosts().stream().map(ManagedTarget::copy).toList(), quarantined, staged);
+        return new DataReport(
+                view.hosts().stream().map(ManagedDriver::copy).toList(), quarantined, staged);
     }
 
     /// One failing disk must not hide the data on the other hosts.
@@ -257,7 +258,8 @@ public final class ManagedTarget implements DataTarget {
     }
 
     @Override
-    public void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+    public void apply(
+            Phase phase, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         if (phase == Phase.STAGE) {
             stage(request, source, lock);
@@ -286,7 +288,7 @@ public final class ManagedTarget implements DataTarget {
                         .comment("shows data that can be purged"));
     }
 
-    private void stage(Intent.Restore request, DataSource source, HeldLock lock)
+    private void stage(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         var peers =
                 request.placements().stream()
@@ -312,7 +314,7 @@ public final class ManagedTarget implements DataTarget {
     }
 
     @Override
-    public void discard(Intent.Restore request, DataSource source, HeldLock lock)
+    public void discard(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         for (var placement : request.placements()) {
             var host = spec.host(placement.host());

@@ -5,12 +5,12 @@ import static dev.quorate.tests.hosts.EtcdStatefulSet.Option.WAL_DIR;
 
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.statefulset.StatefulSetApi;
-import dev.quorate.restore.statefulset.StatefulSetTarget;
+import dev.quorate.restore.statefulset.StatefulSetDriver;
 import dev.quorate.tests.hosts.PodCluster;
-import dev.quorate.tests.restores.DataTargetContract;
+import dev.quorate.tests.restores.InPlaceDriverContract;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -22,7 +22,7 @@ import java.time.InstantSource;
 import java.util.Map;
 
 /// Runs the contract on a StatefulSet with the layout of etcd's own example, from this machine.
-class StatefulSetTargetIT extends DataTargetContract {
+class StatefulSetDriverIT extends InPlaceDriverContract {
     @TempDir Path files;
 
     private @Nullable PodCluster kubernetes;
@@ -62,9 +62,9 @@ class StatefulSetTargetIT extends DataTargetContract {
     }
 
     @Override
-    protected DataTarget open(Cluster cluster) throws Exception {
+    protected InPlaceDriver open(Cluster cluster) throws Exception {
         var spec = cluster.spec().external().orElseThrow().statefulSet().orElseThrow();
-        return new StatefulSetTarget(
+        return new StatefulSetDriver(
                 cluster,
                 StatefulSetApi.connect(spec, Map.of(), KubeClient.TIMEOUT),
                 OPTIONS,

@@ -3,11 +3,11 @@ package dev.quorate.manager.replace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.replace.ReplacementPlanner.Course;
-import dev.quorate.manager.replace.TargetReport.Activity;
-import dev.quorate.manager.replace.TargetReport.Copy;
-import dev.quorate.manager.replace.TargetReport.Data;
-import dev.quorate.manager.replace.TargetReport.Stage;
+import dev.quorate.manager.replace.DataReplacementPlanner.Course;
+import dev.quorate.manager.replace.DataReport.Activity;
+import dev.quorate.manager.replace.DataReport.Copy;
+import dev.quorate.manager.replace.DataReport.Data;
+import dev.quorate.manager.replace.DataReport.Stage;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
@@ -28,7 +28,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// Describes each of three hosts with a word; see [#copy].
-class ReplacementPlannerTest {
+class DataReplacementPlannerTest {
     private static final String OLD = "c-00";
     private static final String NEW = "c-g1800000000-01";
     private static final String NEWER = "c-g1800000001-02";
@@ -61,7 +61,7 @@ class ReplacementPlannerTest {
         "wiped wiped wiped, true, DONE"
     })
     void choosesNextPhaseFromTheHosts(String hosts, boolean unverified, Phase expected) {
-        assertThat(ReplacementPlanner.next(RESTORING.restore(), report(hosts), unverified))
+        assertThat(DataReplacementPlanner.next(RESTORING.restore(), report(hosts), unverified))
                 .isEqualTo(expected);
     }
 
@@ -82,7 +82,9 @@ class ReplacementPlannerTest {
             for (var second : words) {
                 for (var third : words) {
                     var hosts = String.join(" ", first, second, third);
-                    assertThat(ReplacementPlanner.next(RESTORING.restore(), report(hosts), true))
+                    assertThat(
+                                    DataReplacementPlanner.next(
+                                            RESTORING.restore(), report(hosts), true))
                             .as(hosts)
                             .isGreaterThan(Phase.SWAP);
                 }
@@ -106,7 +108,7 @@ class ReplacementPlannerTest {
         "wiped prepared installed, true, BEGIN"
     })
     void resumesOnlyWhatCannotReplaceServedData(String hosts, boolean snapshot, Course expected) {
-        assertThat(ReplacementPlanner.course(RESTORING, report(hosts), RESTORE, snapshot))
+        assertThat(DataReplacementPlanner.course(RESTORING, report(hosts), RESTORE, snapshot))
                 .isEqualTo(expected);
     }
 
@@ -114,11 +116,11 @@ class ReplacementPlannerTest {
     void quorumRecoveryResumesAnyReplacementAndOtherRequestsReplaceIt() {
         var report = report("started installed installed");
 
-        assertThat(ReplacementPlanner.course(RESTORING, report, Request.RECOVERY, true))
+        assertThat(DataReplacementPlanner.course(RESTORING, report, Request.RECOVERY, true))
                 .isEqualTo(Course.RESUME);
-        assertThat(ReplacementPlanner.course(RESTORING, report, Request.UNDO, true))
+        assertThat(DataReplacementPlanner.course(RESTORING, report, Request.UNDO, true))
                 .isEqualTo(Course.BEGIN);
-        assertThat(ReplacementPlanner.course(RESTORING.in(State.ACTIVE), report, RESTORE, true))
+        assertThat(DataReplacementPlanner.course(RESTORING.in(State.ACTIVE), report, RESTORE, true))
                 .isEqualTo(Course.BEGIN);
     }
 
@@ -138,7 +140,7 @@ class ReplacementPlannerTest {
         assertThat(source(undoing, "empty empty empty", Request.UNDO)).isEqualTo("c-ff");
         assertThat(source(undoing.in(State.ACTIVE), "finished finished finished", Request.UNDO))
                 .isEqualTo(OLD);
-        assertThat(ReplacementPlanner.source(CREATED, report("old old old"), Request.UNDO))
+        assertThat(DataReplacementPlanner.source(CREATED, report("old old old"), Request.UNDO))
                 .isEmpty();
     }
 
@@ -146,16 +148,16 @@ class ReplacementPlannerTest {
     void recognizesFinishedRestoreUnlessItRemainsToBeVerified() {
         var finished = report("finished finished finished");
 
-        assertThat(ReplacementPlanner.current(RESTORING, finished, Set.of(), false))
+        assertThat(DataReplacementPlanner.current(RESTORING, finished, Set.of(), false))
                 .isEqualTo(RESTORING.in(State.ACTIVE));
-        assertThat(ReplacementPlanner.current(RESTORING, finished, Set.of(), true))
+        assertThat(DataReplacementPlanner.current(RESTORING, finished, Set.of(), true))
                 .isEqualTo(RESTORING);
         assertThat(
-                        ReplacementPlanner.current(
+                        DataReplacementPlanner.current(
                                 RESTORING, report("unknown unknown unknown"), Set.of(), false))
                 .isEqualTo(RESTORING);
         assertThat(
-                        ReplacementPlanner.current(
+                        DataReplacementPlanner.current(
                                         RESTORING, report("empty empty empty"), Set.of(NEW), true)
                                 .state())
                 .isEqualTo(State.ACTIVE);
@@ -164,7 +166,8 @@ class ReplacementPlannerTest {
     @Test
     void adoptsNewestIncarnationAlthoughSupersededMembersHaveQuorum() {
         var record =
-                ReplacementPlanner.current(CREATED, report("old old finished"), Set.of(), false);
+                DataReplacementPlanner.current(
+                        CREATED, report("old old finished"), Set.of(), false);
 
         assertThat(record.incarnation()).isEqualTo(NEW);
         assertThat(record.state()).isEqualTo(State.ACTIVE);
@@ -174,7 +177,7 @@ class ReplacementPlannerTest {
     @Test
     void adoptsIncarnationsThatOnlyTheBackupsKnow() {
         var record =
-                ReplacementPlanner.current(
+                DataReplacementPlanner.current(
                         CREATED, report("empty empty empty"), Set.of(NEW, NEWER), false);
 
         assertThat(record.incarnation()).isEqualTo(NEWER);
@@ -184,10 +187,10 @@ class ReplacementPlannerTest {
     @Test
     void unrecordedRestoreThatNeverStartedIsUnfinished() {
         var hosts = "prepared empty empty";
-        var record = ReplacementPlanner.current(CREATED, report(hosts), Set.of(), false);
+        var record = DataReplacementPlanner.current(CREATED, report(hosts), Set.of(), false);
 
         assertThat(record.state()).isEqualTo(State.RESTORING);
-        assertThat(ReplacementPlanner.course(record, report(hosts), Request.RECOVERY, false))
+        assertThat(DataReplacementPlanner.course(record, report(hosts), Request.RECOVERY, false))
                 .isEqualTo(Course.BEGIN);
         assertThat(source(record, hosts, Request.RECOVERY)).isEqualTo(OLD);
     }
@@ -200,7 +203,9 @@ class ReplacementPlannerTest {
     }
 
     private static String source(ClusterRecord record, String hosts, Request asked) {
-        return ReplacementPlanner.source(record, report(hosts), asked).orElseThrow().incarnation();
+        return DataReplacementPlanner.source(record, report(hosts), asked)
+                .orElseThrow()
+                .incarnation();
     }
 
     private static ClusterRecord restoring(Request request, Optional<Previous> source) {
@@ -212,7 +217,7 @@ class ReplacementPlannerTest {
                 new InPlace(Instant.EPOCH, request, "restore", placements, 7, 8, BEFORE, source));
     }
 
-    private static TargetReport report(String hosts) {
+    private static DataReport report(String hosts) {
         var copies = new ArrayList<Copy>();
         var staged = new HashMap<String, String>();
         for (var word : hosts.split(" ", -1)) {
@@ -222,7 +227,7 @@ class ReplacementPlannerTest {
                 staged.put(host, NEW);
             }
         }
-        return new TargetReport(copies, List.of(), staged);
+        return new DataReport(copies, List.of(), staged);
     }
 
     private static Copy copy(String host, String word) {

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.replace.DataTarget;
-import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.restore.node.NodeDriver;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.tests.hosts.KubeadmCluster;
-import dev.quorate.tests.restores.DataTargetContract;
+import dev.quorate.tests.restores.InPlaceDriverContract;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,7 +23,7 @@ import java.util.Optional;
 /// Runs the contract on a kubeadm control plane. The contract runs first, on data that was never
 /// restored.
 @TestMethodOrder(MethodOrderer.MethodName.class)
-class KubeadmTargetIT extends DataTargetContract {
+class KubeadmDriverIT extends InPlaceDriverContract {
     @AutoClose private static KubeadmCluster kubernetes;
 
     @BeforeAll
@@ -37,8 +37,8 @@ class KubeadmTargetIT extends DataTargetContract {
     }
 
     @Override
-    protected DataTarget open(Cluster cluster) throws Exception {
-        return new NodeTarget(
+    protected InPlaceDriver open(Cluster cluster) throws Exception {
+        return new NodeDriver(
                 Nodes.read(cluster, quorate.stateRoot(), Optional.empty()),
                 OPTIONS,
                 InstantSource.system(),

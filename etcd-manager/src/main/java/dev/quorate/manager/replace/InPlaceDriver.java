@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /// The members whose data is replaced. Every method can be interrupted and called again, also by
-/// another process. `DataTargetContract` tests each implementation.
-public interface DataTarget extends AutoCloseable {
+/// another process. `InPlaceDriverContract` tests each implementation.
+public interface InPlaceDriver extends AutoCloseable {
     /// Where a replacement puts the new members, and what it does.
     ///
     /// @param unreachable the hosts whose members cannot be stopped
@@ -25,7 +25,7 @@ public interface DataTarget extends AutoCloseable {
             List<String> notes) {}
 
     /// Inspects the hosts. Changes nothing.
-    TargetReport report() throws IOException, InterruptedException;
+    DataReport report() throws IOException, InterruptedException;
 
     /// Returns the etcd version that the members last ran.
     EtcdVersion version() throws IOException, InterruptedException;
@@ -53,17 +53,17 @@ public interface DataTarget extends AutoCloseable {
     ///
     /// @param request for `START` and `PUBLISH`, has only the members that have their data. `STOP`
     ///   applies to all old members, and ends there if the request has no members.
-    void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+    void apply(Phase phase, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException;
 
     /// Deletes the data that was staged for a replacement and not installed.
-    void discard(Intent.Restore request, DataSource source, HeldLock lock)
+    void discard(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException;
 
     /// Copies a member's data to this machine.
     ///
     /// @param target becomes the copy of `member`; only its parent exists
-    void fetch(TargetReport.Copy copy, Path target) throws IOException, InterruptedException;
+    void fetch(DataReport.Copy copy, Path target) throws IOException, InterruptedException;
 
     /// Updates the spec after the last phase, and returns the commands that the cluster's owner
     /// still has to run.

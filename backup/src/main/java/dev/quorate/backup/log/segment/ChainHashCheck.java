@@ -2,13 +2,13 @@ package dev.quorate.backup.log.segment;
 
 /// Recomputes the chain hash of an archived revision to check that the cluster still has the same
 /// events for it.
-public final class RevisionCheck {
+public final class ChainHashCheck {
     private final RevisionDigest digest;
     private final ChainHash expected;
 
     /// @param before the chain hash of the preceding revision
     /// @param position the archived position of the revision
-    public RevisionCheck(ChainHash before, LogPosition position, ChainKey key) {
+    public ChainHashCheck(ChainHash before, LogPosition position, ChainKey key) {
         this.digest = new RevisionDigest(before, key);
         this.expected = position.hash();
         digest.begin(position.revision());

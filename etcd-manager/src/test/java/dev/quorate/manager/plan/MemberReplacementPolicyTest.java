@@ -31,7 +31,7 @@ import java.util.List;
 import java.util.Map;
 
 /// Tests the grace periods, limits and safety checks of automatic replacement.
-class ReplacementPolicyTest {
+class MemberReplacementPolicyTest {
     private static final Instant NOW = WatchedCluster.NOW;
 
     /// The remedy while members may be alive. It does not suggest a restore.

@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// The files of one stopped member, mapped read-only, and the damage in them.
-public final class DataDirectory implements Closeable {
+public final class StoppedMember implements Closeable {
 
     private static final int LOG_FILES_MAX = 1000;
     private static final int OTHER_FILES_MAX = 5;
@@ -52,7 +52,7 @@ public final class DataDirectory implements Closeable {
     private Optional<String> snapVersion = Optional.empty();
     private boolean declaredCorrupt;
 
-    private DataDirectory(Path path) {
+    private StoppedMember(Path path) {
         this.path = path;
     }
 
@@ -80,9 +80,9 @@ public final class DataDirectory implements Closeable {
     }
 
     /// Sorts by the last term, and then by the last index.
-    public static List<DataDirectory> mostRecentFirst(Collection<DataDirectory> directories) {
+    public static List<StoppedMember> mostRecentFirst(Collection<StoppedMember> directories) {
         return directories.stream()
-                .sorted(Comparator.comparing(DataDirectory::log, RaftLog.ORDER.reversed()))
+                .sorted(Comparator.comparing(StoppedMember::log, RaftLog.ORDER.reversed()))
                 .toList();
     }
 
@@ -95,8 +95,8 @@ public final class DataDirectory implements Closeable {
     /// @param path etcd's `--data-dir`, its `member` directory, or a separate `--wal-dir`
     /// @throws OperatorException [Failure#BAD_INPUT] if the path has no etcd data, or etcd is using
     ///   it
-    public static DataDirectory open(Path path) throws IOException {
-        var directory = new DataDirectory(path);
+    public static StoppedMember open(Path path) throws IOException {
+        var directory = new StoppedMember(path);
         try {
             directory.read();
             return directory;
@@ -108,7 +108,7 @@ public final class DataDirectory implements Closeable {
 
     /// Opens a directory whose database is the file that a cluster was restored from. Its index and
     /// term belong to the log of the earlier cluster, so the whole new log follows it.
-    public static DataDirectory openRestored(Path path) throws IOException {
+    public static StoppedMember openRestored(Path path) throws IOException {
         var directory = open(path);
         directory.trees.retainAll(directory.trees.stream().limit(1).toList());
         directory.trees.forEach(Tree::precedeLog);
@@ -319,7 +319,7 @@ public final class DataDirectory implements Closeable {
 
     /// Returns whether the two directories cannot be from one cluster. Clusters that were created
     /// with the same token and addresses have the same ID.
-    public boolean foreignTo(DataDirectory other) throws IOException {
+    public boolean foreignTo(StoppedMember other) throws IOException {
         if (log.clusterId() != 0 && other.log.clusterId() != 0) {
             return log.clusterId() != other.log.clusterId() || log.conflictsWith(other.log);
         }
@@ -345,7 +345,7 @@ public final class DataDirectory implements Closeable {
             }
         }
         return log.entries(0, Long.MAX_VALUE)
-                .filter(entry -> entry.request().kind() == Request.Kind.NOT_REPLAYED)
+                .filter(entry -> entry.request().kind() == RaftRequest.Kind.NOT_REPLAYED)
                 .flatMap(entry -> version(entry.data()).stream())
                 .reduce((_, later) -> later)
                 .or(() -> snapVersion);

@@ -17,8 +17,8 @@ import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.SourceChoice;
-import dev.quorate.manager.replace.TargetReport;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 ///
 /// @param state the incarnation to look for
 /// @param work keeps the members' snapshots until one is restored
-record RecoverySources(
+record RecoverySourceSelector(
         InPlaceCluster cluster,
         Repositories repositories,
         ClusterBinaries binaries,
@@ -106,7 +106,7 @@ record RecoverySources(
     /// archive has no changes of users and roles, and may need an identity to decrypt it.
     ///
     /// @param from a member or [RecoverySource#BACKUP]; empty for the source that loses least
-    Choice choose(TargetReport report, ClusterView view, Optional<String> from)
+    Choice choose(DataReport report, ClusterView view, Optional<String> from)
             throws IOException, InterruptedException {
         long bytes = view.answers().stream().mapToLong(Answered::dbSize).max().orElse(0);
         var store = cluster.options().store();

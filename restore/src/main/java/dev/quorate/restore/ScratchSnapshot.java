@@ -15,7 +15,7 @@ import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
-import dev.quorate.manager.replace.DataSource;
+import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.verify.RestoreVerification;
@@ -31,7 +31,7 @@ import java.util.List;
 import java.util.Optional;
 
 /// The snapshot file of an in-place restore, in the cluster's scratch directory.
-public final class SnapshotSource implements DataSource, Closeable {
+public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     private final Cluster cluster;
     private final EtcdBinaries binaries;
     private final RestoreTool tool;
@@ -45,7 +45,7 @@ public final class SnapshotSource implements DataSource, Closeable {
     private Optional<RestoreVerification> verification = Optional.empty();
 
     /// Opens the snapshot that was kept for the record's incarnation. It may not exist.
-    public SnapshotSource(Cluster cluster, EtcdBinaries binaries, RestoreTool tool)
+    public ScratchSnapshot(Cluster cluster, EtcdBinaries binaries, RestoreTool tool)
             throws IOException {
         this.cluster = cluster;
         this.binaries = binaries;

@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The copies of a cluster's data that the hosts of a [DataTarget] have now.
+/// The copies of a cluster's data that the hosts of a [InPlaceDriver] have now.
 ///
 /// @param hosts one entry for each host, with the data that is in place there
 /// @param quarantined the data that earlier replacements have quarantined, oldest first on each
 ///   host
 /// @param staged the incarnation that is staged on a host, by host name
-public record TargetReport(List<Copy> hosts, List<Copy> quarantined, Map<String, String> staged) {
+public record DataReport(List<Copy> hosts, List<Copy> quarantined, Map<String, String> staged) {
     /// How far a member has come.
     public enum Stage {
         /// The host cannot be inspected.

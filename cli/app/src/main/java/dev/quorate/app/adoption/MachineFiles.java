@@ -12,7 +12,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 
 /// The read access to a machine that discovery needs.
-interface NodeFiles {
+interface MachineFiles {
     /// Reads a file as UTF-8, and replaces invalid bytes.
     String read(Path file) throws IOException;
 
@@ -46,7 +46,7 @@ interface NodeFiles {
     }
 
     /// The files of this machine, with the permissions of this process.
-    final class Local implements NodeFiles {
+    final class Local implements MachineFiles {
         @Override
         public String read(Path file) throws IOException {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);

@@ -19,7 +19,7 @@ import java.util.Optional;
 
 /// Replaces lost members automatically: after a grace period, within a daily limit, and one at a
 /// time.
-record ReplacementPolicy(PlanContext context) {
+record MemberReplacementPolicy(PlanContext context) {
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
 

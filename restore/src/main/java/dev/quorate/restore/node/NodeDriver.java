@@ -13,17 +13,18 @@ import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.ExternalNode.Layout;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.DataReplacement;
-import dev.quorate.manager.replace.DataSource;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.DataReport;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Phase;
-import dev.quorate.manager.replace.TargetReport;
+import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -45,7 +46,7 @@ import java.util.stream.Stream;
 
 /// The static pods or systemd units of an external cluster, as the target of a replacement. Each
 /// step ends on all nodes before the next one begins.
-public final class NodeTarget implements DataTarget {
+public final class NodeDriver implements InPlaceDriver {
     private static final Step STOP_API =
             new Step(
                     Phase.STOP,
@@ -68,7 +69,7 @@ public final class NodeTarget implements DataTarget {
 
     private final Cluster cluster;
     private final Nodes nodes;
-    private final ManagedTarget.Options options;
+    private final ManagedDriver.Options options;
     private final ExternalSteps steps;
 
     private final Step start;
@@ -78,8 +79,8 @@ public final class NodeTarget implements DataTarget {
     private List<KnownMembers.Member> before = List.of();
 
     /// @param notes receives each finished step, and warnings
-    public NodeTarget(
-            Nodes nodes, ManagedTarget.Options options, InstantSource clock, NoticeListener notes) {
+    public NodeDriver(
+            Nodes nodes, ManagedDriver.Options options, InstantSource clock, NoticeListener notes) {
         this.cluster = nodes.cluster();
         this.nodes = nodes;
         this.options = options;
@@ -94,7 +95,7 @@ public final class NodeTarget implements DataTarget {
     }
 
     @Override
-    public TargetReport report() throws IOException, InterruptedException {
+    public DataReport report() throws IOException, InterruptedException {
         return nodes.report();
     }
 
@@ -159,7 +160,8 @@ public final class NodeTarget implements DataTarget {
     }
 
     @Override
-    public void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+    public void apply(
+            Phase phase, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         var incarnation = request.incarnation();
         var affected = phase == Phase.STOP ? nodes.usable() : placed(request);
@@ -229,7 +231,8 @@ public final class NodeTarget implements DataTarget {
                 ExternalNode.on(shell.host(), "du -h -d 1 " + ShellText.quoted(data)));
     }
 
-    private void stage(EtcdNode node, Intent.Restore request, DataSource source, HeldLock lock)
+    private void stage(
+            EtcdNode node, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         lock.check();
         node.shell().discardStaged();
@@ -246,15 +249,14 @@ public final class NodeTarget implements DataTarget {
     }
 
     @Override
-    public void discard(Intent.Restore request, DataSource source, HeldLock lock)
+    public void discard(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         lock.check();
         onAll(nodes.usable(), node -> node.shell().discardStaged());
     }
 
     @Override
-    public void fetch(TargetReport.Copy copy, Path target)
-            throws IOException, InterruptedException {
+    public void fetch(DataReport.Copy copy, Path target) throws IOException, InterruptedException {
         nodes.node(copy.host()).shell().copyData(copy.quarantine(), target);
     }
 

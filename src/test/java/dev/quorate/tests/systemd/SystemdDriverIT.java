@@ -2,12 +2,12 @@ package dev.quorate.tests.systemd;
 
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.replace.DataTarget;
-import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.restore.node.NodeDriver;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.hosts.SystemdEtcd;
-import dev.quorate.tests.restores.DataTargetContract;
+import dev.quorate.tests.restores.InPlaceDriverContract;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -16,7 +16,7 @@ import java.time.InstantSource;
 import java.util.Optional;
 
 /// Runs the contract on systemd units with a configuration file and a separate log directory.
-class SystemdTargetIT extends DataTargetContract {
+class SystemdDriverIT extends InPlaceDriverContract {
     private @Nullable SystemdEtcd etcd;
 
     @Override
@@ -33,8 +33,8 @@ class SystemdTargetIT extends DataTargetContract {
     }
 
     @Override
-    protected DataTarget open(Cluster cluster) throws Exception {
-        return new NodeTarget(
+    protected InPlaceDriver open(Cluster cluster) throws Exception {
+        return new NodeDriver(
                 Nodes.read(cluster, quorate.stateRoot(), Optional.empty()),
                 OPTIONS,
                 InstantSource.system(),

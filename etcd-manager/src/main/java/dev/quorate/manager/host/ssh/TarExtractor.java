@@ -13,10 +13,10 @@ import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 
 /// Unpacks a compressed tar archive that a script has written to its standard output.
-public final class Download {
+public final class TarExtractor {
     private static final int BUFFER_BYTES = 1 << 16;
 
-    private Download() {}
+    private TarExtractor() {}
 
     /// Unpacks the output of an SSH command.
     static void unpack(Path output, Path target) throws IOException {

@@ -11,16 +11,17 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.host.ssh.ExternalNode.Directory;
+import dev.quorate.manager.host.ssh.ExternalNode.Layout;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.replace.DataReplacement;
-import dev.quorate.manager.replace.DataSource;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.DataReport;
+import dev.quorate.manager.replace.DataReport.Activity;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Phase;
-import dev.quorate.manager.replace.TargetReport;
-import dev.quorate.manager.replace.TargetReport.Activity;
+import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.external.ExternalSteps;
@@ -42,7 +43,7 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// The restored members keep the StatefulSet's cluster token, and so usually their IDs. With
 /// another token, pods with empty volumes would form a second cluster. See ADR 7.
-public final class StatefulSetTarget implements DataTarget {
+public final class StatefulSetDriver implements InPlaceDriver {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
     private static final int CONFLICTS_MAX = 10;
     private static final Step STOP =
@@ -76,10 +77,10 @@ public final class StatefulSetTarget implements DataTarget {
     ///
     /// @param api is closed with this target
     /// @throws OperatorException if the StatefulSet cannot be restored in place
-    public StatefulSetTarget(
+    public StatefulSetDriver(
             Cluster cluster,
             StatefulSetApi api,
-            ManagedTarget.Options options,
+            ManagedDriver.Options options,
             InstantSource clock,
             NoticeListener notes,
             Starting starting)
@@ -96,7 +97,7 @@ public final class StatefulSetTarget implements DataTarget {
     }
 
     @Override
-    public TargetReport report() throws IOException, InterruptedException {
+    public DataReport report() throws IOException, InterruptedException {
         if (!released) {
             inspect();
         }
@@ -242,7 +243,8 @@ public final class StatefulSetTarget implements DataTarget {
     }
 
     @Override
-    public void apply(Phase phase, Intent.Restore request, DataSource source, HeldLock lock)
+    public void apply(
+            Phase phase, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         applied = true;
         var incarnation = request.incarnation();
@@ -394,7 +396,7 @@ public final class StatefulSetTarget implements DataTarget {
     }
 
     @Override
-    public void discard(Intent.Restore request, DataSource source, HeldLock lock)
+    public void discard(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         lock.check();
         if (!released) {
@@ -403,8 +405,7 @@ public final class StatefulSetTarget implements DataTarget {
     }
 
     @Override
-    public void fetch(TargetReport.Copy copy, Path target)
-            throws IOException, InterruptedException {
+    public void fetch(DataReport.Copy copy, Path target) throws IOException, InterruptedException {
         jobs.fetch(set.pod(copy.host()), copy.quarantine(), target);
     }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /// The word that a page shows for a cluster, worst first. It is the cluster's health, except that
 /// warnings are visible and that an old probe never counts as healthy.
-enum Verdict {
+enum HealthLabel {
     CRITICAL(Mark.BAD),
     UNKNOWN(Mark.BAD),
     DEGRADED(Mark.WARNING),
@@ -23,11 +23,11 @@ enum Verdict {
 
     final Mark mark;
 
-    Verdict(Mark mark) {
+    HealthLabel(Mark mark) {
         this.mark = mark;
     }
 
-    static Verdict of(LiveStatus.Entry entry, Instant now) {
+    static HealthLabel of(LiveStatus.Entry entry, Instant now) {
         if (entry.status().isEmpty()) {
             return UNKNOWN;
         }

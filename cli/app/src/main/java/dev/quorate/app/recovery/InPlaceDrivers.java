@@ -11,10 +11,10 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.control.ManagedTarget;
+import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.DataReplacement;
-import dev.quorate.manager.replace.DataTarget;
+import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -24,10 +24,10 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubernetes.KubeClient;
-import dev.quorate.restore.node.NodeTarget;
+import dev.quorate.restore.node.NodeDriver;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.statefulset.StatefulSetApi;
-import dev.quorate.restore.statefulset.StatefulSetTarget;
+import dev.quorate.restore.statefulset.StatefulSetDriver;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,22 +39,22 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Chooses the [DataTarget] of a cluster, and inspects it. The rest of a replacement is the same
+/// Chooses the [InPlaceDriver] of a cluster, and inspects it. The rest of a replacement is the same
 /// for managed members, nodes and a StatefulSet.
 ///
 /// @param variables the environment, which may name a kubeconfig
-public record DataTargets(
+public record InPlaceDrivers(
         ChangeService changes,
         SpecLoader specs,
         Repositories repositories,
         Map<String, String> variables) {
-    private static final Logger LOG = LoggerFactory.getLogger(DataTargets.class);
+    private static final Logger LOG = LoggerFactory.getLogger(InPlaceDrivers.class);
 
-    /// A target, and what was observed to choose it. See [InPlaceCluster].
+    /// A driver, and what was observed to choose it. See [InPlaceCluster].
     ///
     /// @param mayHaveForgotten whether the hosts may have lost every trace of a replacement
     private record Chosen(
-            DataTarget target,
+            InPlaceDriver driver,
             Optional<Nodes> nodes,
             ClusterSpec spec,
             boolean renewing,
@@ -78,14 +78,14 @@ public record DataTargets(
                                     ? statefulSet(cluster, adopted, options, progress)
                                     : nodes(cluster, adopted, options, progress);
                 };
-        DataTarget target = chosen.target();
+        InPlaceDriver driver = chosen.driver();
         InPlaceCluster opened = null;
         try {
             Set<String> backedUp =
                     chosen.mayHaveForgotten() ? backedUp(cluster, options) : Set.of();
             var _ =
                     DataReplacement.catchUp(
-                            cluster.state(), target.report(), target::report, backedUp);
+                            cluster.state(), driver.report(), driver::report, backedUp);
             if (cluster.record().state() != State.RESTORING) {
                 InPlaceCluster.refuseIf(IncompleteLifecycle.of(cluster));
             }
@@ -94,18 +94,18 @@ public record DataTargets(
                             cluster,
                             options,
                             progress,
-                            target,
+                            driver,
                             chosen.nodes(),
                             found,
                             cluster.record(),
                             stored,
                             chosen.spec(),
-                            target.version(),
+                            driver.version(),
                             chosen.renewing());
             return opened;
         } finally {
             if (opened == null) {
-                target.close();
+                driver.close();
             }
         }
     }
@@ -114,8 +114,8 @@ public record DataTargets(
             throws IOException, InterruptedException {
         ClusterView view = InPlaceCluster.observe(cluster, false);
         ManagedSpec spec = new Relocation(specs, cluster, view, progress).spec(options.specFile());
-        var target = new ManagedTarget(cluster.context(), spec, targetOptions(options, progress));
-        return new Chosen(target, Optional.empty(), spec, false, !QuorumStarter.hasQuorum(view));
+        var driver = new ManagedDriver(cluster.context(), spec, targetOptions(options, progress));
+        return new Chosen(driver, Optional.empty(), spec, false, !QuorumStarter.hasQuorum(view));
     }
 
     private Chosen statefulSet(
@@ -125,15 +125,15 @@ public record DataTargets(
         var api =
                 StatefulSetApi.connect(
                         spec.access().statefulSet().orElseThrow(), variables, KubeClient.TIMEOUT);
-        var target =
-                new StatefulSetTarget(
+        var driver =
+                new StatefulSetDriver(
                         cluster,
                         api,
                         targetOptions(options, progress),
                         cluster.clock(),
                         progress,
                         id -> openLineage(cluster, id));
-        return new Chosen(target, Optional.empty(), spec, false, false);
+        return new Chosen(driver, Optional.empty(), spec, false, false);
     }
 
     private Chosen nodes(
@@ -159,14 +159,14 @@ public record DataTargets(
         }
         boolean renewing = rebuild.refreshClient(nodes.usable());
         ClusterView view = InPlaceCluster.observe(cluster, renewing);
-        var target =
-                new NodeTarget(nodes, targetOptions(options, progress), cluster.clock(), progress);
+        var driver =
+                new NodeDriver(nodes, targetOptions(options, progress), cluster.clock(), progress);
         return new Chosen(
-                target, Optional.of(nodes), spec, renewing, !QuorumStarter.hasQuorum(view));
+                driver, Optional.of(nodes), spec, renewing, !QuorumStarter.hasQuorum(view));
     }
 
-    private static ManagedTarget.Options targetOptions(Options options, ProgressListener progress) {
-        return new ManagedTarget.Options(
+    private static ManagedDriver.Options targetOptions(Options options, ProgressListener progress) {
+        return new ManagedDriver.Options(
                 options.command(),
                 options.caller().user(),
                 options.timeouts().operation(),

@@ -22,7 +22,7 @@ import java.lang.foreign.Arena;
 import java.nio.file.Path;
 
 /// The input of a rebuild: the base snapshot, its metadata, and its history merged with the events.
-final class RebuildSource {
+final class RebuildInput {
 
     private final Rebuild plan;
     private final SnapshotFile file;
@@ -30,7 +30,7 @@ final class RebuildSource {
     private final long revision;
     private final EntryHistory history;
 
-    RebuildSource(Rebuild plan) throws SnapshotException {
+    RebuildInput(Rebuild plan) throws SnapshotException {
         this.plan = plan;
         file = plan.base();
         state = file.state();

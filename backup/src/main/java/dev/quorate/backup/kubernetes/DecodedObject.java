@@ -10,7 +10,7 @@ import java.util.List;
 ///   not stored; the data of a Secret is not masked
 /// @param unknownFields the protobuf fields that are missing from `json` because the schema lacks
 ///   them, such as `spec.template.spec.#43`
-public record StoredObject(ObjectNode json, List<String> unknownFields) {
+public record DecodedObject(ObjectNode json, List<String> unknownFields) {
 
     public String kind() {
         return json.path("kind").asString("");

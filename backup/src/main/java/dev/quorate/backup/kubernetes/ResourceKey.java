@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 /// @param group empty for most built-in kinds, whose keys omit the group; the value always has it
 /// @param resource the plural name in the API, such as `services`
 /// @param namespace empty for a cluster-scoped object
-public record ObjectKey(String group, String resource, String namespace, String name) {
+public record ResourceKey(String group, String resource, String namespace, String name) {
     /// The default prefix of kube-apiserver, and the two that OpenShift uses.
     private static final List<String> PREFIXES =
             List.of("/registry/", "/kubernetes.io/", "/openshift.io/");
@@ -39,12 +39,12 @@ public record ObjectKey(String group, String resource, String namespace, String 
             Set.of("masterleases", "peerserverleases", "ranges");
 
     /// Parses an etcd key that has a usual prefix. Returns empty if the key is not an object's.
-    public static Optional<ObjectKey> parse(byte[] key) {
+    public static Optional<ResourceKey> parse(byte[] key) {
         return parse(key, "");
     }
 
     /// @param prefix the `--etcd-prefix` of kube-apiserver, or empty for the usual prefixes
-    static Optional<ObjectKey> parse(byte[] key, String prefix) {
+    static Optional<ResourceKey> parse(byte[] key, String prefix) {
         var text = new String(key, StandardCharsets.UTF_8);
         var prefixes =
                 prefix.isEmpty() ? PREFIXES : List.of(("/" + prefix + "/").replaceAll("/+", "/"));
@@ -56,12 +56,13 @@ public record ObjectKey(String group, String resource, String namespace, String 
         var resource = parts.group(2);
         var namespace = parts.group(3) == null ? "" : parts.group(3);
         if (parts.group(1) != null) {
-            return Optional.of(new ObjectKey(parts.group(1), resource, namespace, parts.group(4)));
+            return Optional.of(
+                    new ResourceKey(parts.group(1), resource, namespace, parts.group(4)));
         }
         return INTERNAL.contains(resource)
                 ? Optional.empty()
                 : Optional.of(
-                        new ObjectKey(
+                        new ResourceKey(
                                 "",
                                 RESOURCES.getOrDefault(resource, resource),
                                 namespace,
