@@ -2,8 +2,8 @@
 @import dev.quorate.Text
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
-!{var verdict = Verdict.of(entry, frame.now());}
-!{var staleness = Verdict.staleness(entry, frame.now());}
+!{var verdict = HealthLabel.of(entry, frame.now());}
+!{var staleness = HealthLabel.staleness(entry, frame.now());}
 <div class="row">
   <h1>${entry.name()}</h1>
   <a id="verdict" href="/clusters/${entry.name()}">@template.state(verdict.mark, verdict.name())</a>

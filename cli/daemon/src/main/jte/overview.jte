@@ -5,7 +5,7 @@
 @template.layout(frame = frame, content = @`
   <div class="row">
     <h1>Clusters</h1>
-    @for(var verdict : Verdict.values())
+    @for(var verdict : HealthLabel.values())
       !{var count = rows.stream().filter(row -> row.verdict() == verdict).count();}
       @if(count > 0)
         @template.state(verdict.mark, count + " " + verdict.name().toLowerCase(java.util.Locale.ROOT))

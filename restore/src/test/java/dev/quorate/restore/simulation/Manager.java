@@ -26,7 +26,6 @@ import dev.quorate.restore.simulation.Step.Action;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +38,8 @@ final class Manager {
 
     private static final int PUBLISHED_MAX = 1_000;
     private static final String VERSION = "simulated";
-    private static final StoreAddress STORE = new StoreAddress.Directory(Path.of("/model"));
+    private static final StoreAddress STORE =
+            StoreAddress.parse("s3://model", StoreAddress.Options.NONE);
 
     private final World world;
     private final RestoreDriver restoreDriver;
