@@ -15,8 +15,8 @@ import java.util.stream.Collector;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What an operator should do next: steps in order, some of which are alternatives. Its JSON form
-/// is the list of steps.
+/// A remedy tells an operator what to do next. It has steps in order, some of which are
+/// alternatives. Its JSON form is the list of steps.
 ///
 /// ```
 /// Remedy.check("mount the volume")

@@ -42,6 +42,9 @@ public record RemedyRenderer(
 
         /// Returns whether the command has this option, and was run without it.
         boolean offers(String option);
+
+        /// Returns false if the command has named another cluster.
+        boolean concerns(String cluster);
     }
 
     /// Returns a renderer that knows only where Quorate is running.
@@ -100,7 +103,7 @@ public record RemedyRenderer(
             return step;
         }
         var arguments = new ArrayList<>(step.arguments());
-        if (!arguments.contains("--store")) {
+        if (inheritsStore(step)) {
             var store = new ArrayList<>(access.store());
             if (use != StoreUse.WRITES && !arguments.contains("--store-time")) {
                 store.addAll(access.storeTime());
@@ -117,6 +120,14 @@ public record RemedyRenderer(
             arguments.addAll(access.trust());
         }
         return step.withArguments(arguments);
+    }
+
+    private boolean inheritsStore(RemedyStep step) {
+        // An undo needs the backup that the restore has saved, which is in the store of the spec.
+        if (step.arguments().contains("--store") || step.runs(Subcommand.RESTORE_UNDO)) {
+            return false;
+        }
+        return running.isEmpty() || running.get().concerns(step.cluster().orElseThrow());
     }
 
     private static StoreUse storeUse(RemedyStep step) {

@@ -66,7 +66,8 @@ final class PemFile {
                     file,
                     "is a private key that other users can access: its mode is "
                             + PosixFilePermissions.toString(mode),
-                    Remedy.shell("chmod 600 " + file)
+                    Remedy.shell("chmod 600")
+                            .with(file)
                             .comment(
                                     "also replace the key if other users can log in to this"
                                             + " machine"));
@@ -98,9 +99,8 @@ final class PemFile {
             throw FileProblem.INVALID.at(
                     file,
                     "is encrypted, and keys with a passphrase are not supported",
-                    Remedy.shell(
-                                    "openssl pkcs8 -topk8 -nocrypt -in %s -out key.pem"
-                                            .formatted(file))
+                    Remedy.shell("openssl pkcs8 -topk8 -nocrypt")
+                            .with("-in", file, "-out", "key.pem")
                             .comment("decrypts the key"));
         }
         return PrivateKeys.decode(block.label(), decode(file, block))

@@ -71,6 +71,9 @@ class RemedyCommandsTest {
                     assertThat(text)
                             .as("%s must use a Subcommand", file)
                             .doesNotContainPattern("Remedy\\s*\\.(check|shell)\\(\\s*\"quorate ");
+                    assertThat(text)
+                            .as("%s quotes an argument twice", file)
+                            .doesNotContainPattern("\\.with\\([^()]*quoted\\(");
                     if (text.contains("Remedy") || text.contains("Subcommand.")) {
                         sources.add(file);
                     }

@@ -169,7 +169,8 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
                                 "cannot verify the restored members: %s is corrupt: %s"
                                         .formatted(file, findings.getFirst()),
                                 "The restored members were not changed.",
-                                Remedy.shell("rm " + file)
+                                Remedy.shell("rm")
+                                        .with(file)
                                         .comment(
                                                 "the restore then finishes without this"
                                                         + " comparison"));

@@ -2,10 +2,17 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.Directories;
 
 import org.junit.jupiter.api.Test;
@@ -438,6 +445,24 @@ class StatusScenariosTest {
                     .isLessThan(running.at("/archive/clusterRevision").asLong());
             assertThat(story.run("backup status").expect(0).out())
                     .containsSubsequence("Local", "revision unknown", "FIRST REV");
+        });
+    }
+
+    @Test
+    void backupStatusFailsForAGapAfterTheLastRestorePoint() throws IOException {
+        Story.play(story -> {
+            var lineage = new LineageId(story.expect("HEALTHY").path("lineage").asString());
+            SigningKey key =
+                    ClusterPki.open(story.deployment.home().resolve("clusters/prod/pki")).signer();
+            try (var store = Stores.open(new StoreAddress.Directory(story.deployment.store()))) {
+                BackupRepository.open(store, "prod")
+                        .log(key.verifyingKey())
+                        .record(
+                                new Gap(lineage, 2, 5, "compacted", story.deployment.site.now()),
+                                key);
+            }
+
+            assertThat(story.run("backup status").expect(3).out()).contains("compacted");
         });
     }
 }

@@ -82,7 +82,17 @@ public final class AgeIdentities {
         }
     }
 
+    /// Returns whether a key was given in place of its file's name. Such a text must never be
+    /// printed.
+    public static boolean isKey(String fileName) {
+        return fileName.contains("AGE-SECRET-KEY-");
+    }
+
     private static AgeIdentities readFile(Path file) throws IOException {
+        if (isKey(file.toString())) {
+            throw refused(
+                    "an identity must be the name of a file, not the key itself", IDENTITY_REMEDY);
+        }
         if (!Files.isRegularFile(file)) {
             throw refused(file + " does not exist or is not a regular file", IDENTITY_REMEDY);
         }

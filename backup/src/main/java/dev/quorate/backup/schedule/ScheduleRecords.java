@@ -96,7 +96,7 @@ public record ScheduleRecords(StoredClusterState state) {
     }
 
     private static <T> Optional<T> read(StateRecord<T> file) throws IOException {
-        return file.read(Remedy.shell("rm " + file.location()).comment("resets the schedule"));
+        return file.read(Remedy.shell("rm").with(file.location()).comment("resets the schedule"));
     }
 
     private StateRecord<ScheduleStatus> statusFile(JobType kind) {

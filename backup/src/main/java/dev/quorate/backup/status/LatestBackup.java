@@ -184,10 +184,12 @@ public record LatestBackup(
                                     lost.map(latest -> "backup %s was".formatted(latest.id()))
                                             .orElse("copies were")),
                     "Nothing was stored.",
-                    Remedy.shell("findmnt -T " + root)
+                    Remedy.shell("findmnt -T")
+                            .with(root)
                             .comment("check the mount, mount the disk, then run the command again")
                             .then(
-                                    Remedy.shell("mkdir -m 700 -p " + folder)
+                                    Remedy.shell("mkdir -m 700 -p")
+                                            .with(folder)
                                             .comment(
                                                     "only to start over with an empty"
                                                             + " repository")));

@@ -36,7 +36,11 @@ import java.util.Optional;
 public final class BackupStatusCommand extends RepositoryCommand {
     private record Result(@JsonUnwrapped WindowInfo window, ArchiveService.Status archive) {
         boolean healthy() {
-            return window.healthy() && !window.items().isEmpty() && !archive.rolledBack();
+            // The window shows only the gaps that lie between two ranges.
+            return archive.gaps().stream().allMatch(ArchiveService.GapInfo::intended)
+                    && window.healthy()
+                    && !window.items().isEmpty()
+                    && !archive.rolledBack();
         }
     }
 

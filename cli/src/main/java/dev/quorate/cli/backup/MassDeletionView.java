@@ -65,7 +65,12 @@ final class MassDeletionView {
         }
         DeletionBurst burst = largest.get();
         if (burst.prefix().length() <= 1 || !burst.overlapsKubernetes()) {
-            return burst.restoreAll().or(burst.restoreKeys().comment("restore only these keys"));
+            boolean writes = burst.restoreKeys().steps().getFirst().arguments().contains("--into");
+            String purpose =
+                    writes
+                            ? "restore only these keys"
+                            : "list these keys; --into CLUSTER writes them";
+            return burst.restoreAll().or(burst.restoreKeys().comment(purpose));
         }
         // An object becomes terminating some time before its key is deleted.
         Instant since = burst.from().minus(Duration.ofMinutes(15));

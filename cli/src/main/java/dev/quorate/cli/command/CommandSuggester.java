@@ -3,6 +3,7 @@ package dev.quorate.cli.command;
 import dev.quorate.OperatorException;
 import dev.quorate.RemedyRenderer;
 import dev.quorate.ShellText;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
 
@@ -88,17 +89,29 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     }
 
     RemedyRenderer rendererForSameStore() {
-        for (CommandSpec mixin : commandLine.getCommandSpec().mixins().values()) {
-            if (mixin.userObject() instanceof StoreOptions store) {
-                return renderer(store.location(), store.timeArguments());
-            }
+        return storeOptions(commandLine.getCommandSpec())
+                .findFirst()
+                .map(store -> renderer(store.location(), store.timeArguments()))
+                .orElseGet(this::renderer);
+    }
+
+    /// The options may be a mixin of another mixin.
+    private static Stream<StoreOptions> storeOptions(CommandSpec spec) {
+        if (spec.userObject() instanceof StoreOptions store) {
+            return Stream.of(store);
         }
-        return renderer();
+        return spec.mixins().values().stream().flatMap(CommandSuggester::storeOptions);
+    }
+
+    @Override
+    public boolean concerns(String cluster) {
+        List<String> named = given("--cluster");
+        return named.isEmpty() || named.getLast().equals(cluster);
     }
 
     private List<String> identities() {
         String inherited = environment.variables().getOrDefault(IdentityOption.VARIABLE, "");
-        if (given(IDENTITY).isEmpty() && !inherited.isEmpty()) {
+        if (given(IDENTITY).isEmpty() && !inherited.isEmpty() && !AgeIdentities.isKey(inherited)) {
             return List.of(IDENTITY, inherited);
         }
         return given(IDENTITY);

@@ -44,9 +44,13 @@ public final class WaitNotice {
                 .name("wait-notice")
                 .start(() -> {
                     while (true) {
+                        String before = Waiting.oldest().orElse("");
                         Deadline.park(POLL_INTERVAL);
                         var subject = Waiting.oldest().orElse(announced);
-                        if (silence.reached(SILENCE_MAX) && !subject.equals(announced)) {
+                        // A call that ends within one interval is not why the command is slow.
+                        if (silence.reached(SILENCE_MAX)
+                                && subject.equals(before)
+                                && !subject.equals(announced)) {
                             err.println(
                                     (terminal ? "\r\033[K" : "")
                                             + "  … Waiting for "

@@ -4,6 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.Stopwatch;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -201,7 +202,9 @@ final class DemoShell implements AutoCloseable {
         try {
             if (keep) {
                 terminal.next(
-                        Remedy.check("QUORATE_HOME=%s quorate cluster list".formatted(stateRoot)));
+                        Remedy.shell(
+                                "QUORATE_HOME=%s quorate cluster list"
+                                        .formatted(ShellText.quoted(stateRoot.toString()))));
             } else {
                 cleanUp();
             }

@@ -3,8 +3,10 @@ package dev.quorate.cli.option;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import picocli.CommandLine.IDefaultValueProvider;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ public final class IdentityOption {
     @Option(
             names = "--identity",
             paramLabel = "FILE",
+            converter = FileName.class,
             description =
                     "Identity file from age-keygen that decrypts the backups (default:"
                             + " QUORATE_IDENTITY). Repeatable.")
@@ -47,5 +50,17 @@ public final class IdentityOption {
 
     public AgeIdentities identities() throws IOException {
         return AgeIdentities.read(files.toArray(Path[]::new));
+    }
+
+    /// Rejects a key before any message, suggested command or journal entry can repeat it.
+    public static final class FileName implements ITypeConverter<Path> {
+        @Override
+        public Path convert(String value) {
+            if (AgeIdentities.isKey(value)) {
+                throw new TypeConversionException(
+                        "expected the name of a file, not the key itself");
+            }
+            return Path.of(value);
+        }
     }
 }

@@ -61,6 +61,6 @@ class MassDeletionViewTest {
         assertThat(notes(true).getLast())
                 .endsWith("--to-revision 40 --into dev  # or restore only these keys");
         assertThat(notes(false).getLast())
-                .endsWith("--to-revision 40  # or restore only these keys");
+                .endsWith("--to-revision 40  # or list these keys; --into CLUSTER writes them");
     }
 }

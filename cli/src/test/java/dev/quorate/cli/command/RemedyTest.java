@@ -96,6 +96,18 @@ class RemedyTest {
     }
 
     @Test
+    void neverPrintsAKeyThatWasGivenAsTheIdentityFile() {
+        var refused =
+                shell.run(
+                        "restore undo -c dev -o json --identity AGE-SECRET-KEY-1GFPYY".split(" "));
+
+        assertThat(refused.exit()).isEqualTo(2);
+        assertThat(refused.out() + refused.err())
+                .contains("not the key itself")
+                .doesNotContain("GFPYY");
+    }
+
+    @Test
     void rejectsThePlaceholderAsAReason() {
         var refused =
                 shell.run("member stop -c dev --override quorum-margin --reason REASON".split(" "));
@@ -121,6 +133,11 @@ class RemedyTest {
                         + " plan -c dev --identity k --latest",
                 "--identity k -y|run the same command with --identity FILE  # note|quorate restore"
                         + " undo -c dev --identity FILE  # note",
+                "--store file:///b|quorate backup list -c dev|quorate backup list -c dev --store"
+                        + " file:///b",
+                "--store file:///b|quorate backup list -c plain|quorate backup list -c plain",
+                "--store file:///b|quorate restore undo -c dev|quorate restore undo -c dev"
+                        + " --identity FILE",
                 "--confirm dev|run the same command with --wait|quorate restore undo -c dev --wait",
                 "--wait|run the same command with --wait|quorate restore undo -c dev --wait",
                 "-y|run the same command with sudo|sudo quorate restore undo -c dev",

@@ -527,7 +527,7 @@ public record ClusterContext(
             return resume;
         }
         if (!record.external() && !last.request().equals(ClusterRecord.Request.RECOVERY)) {
-            resume = resume.then(recover.comment("if that command needs files that are gone"));
+            resume = resume.or(recover.comment("if that command needs files that are gone"));
         }
         return resume.or(undo);
     }

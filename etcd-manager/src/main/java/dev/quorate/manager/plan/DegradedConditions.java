@@ -257,9 +257,8 @@ record DegradedConditions(PlanContext context) {
                                 .formatted(member, hostName(seen))
                         : "%s is a voter but has never been started".formatted(member),
                 unreadable
-                        ? Remedy.shell(
-                                        "chown -R USER "
-                                                + seen.host().orElseThrow().spec().dataDir())
+                        ? Remedy.shell("chown -R USER")
+                                .with(seen.host().orElseThrow().spec().dataDir())
                                 .comment("USER runs etcd")
                                 .then(lostDiskRemedy(member))
                         : Subcommand.MEMBER_REMOVE

@@ -51,8 +51,7 @@ public record ManagerIdentity(
             throw ErrorCode.UNFINISHED.error(
                     "the move of the state from %s to %s has not finished"
                             .formatted(arrivingFrom.get(), here),
-                    select(arrivingFrom.get())
-                            .then(Subcommand.STATE_MIGRATE.with("--to", quoted(here))));
+                    select(arrivingFrom.get()).then(Subcommand.STATE_MIGRATE.with("--to", here)));
         }
     }
 

@@ -5,7 +5,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.ShellText;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.ObjectOutcome.Action;
 
@@ -56,7 +55,8 @@ public final class ObjectRestorer {
                         api.get(KubeClient.path("v1", "", "namespaces", name)).body())) {
             throw ErrorCode.KUBE_TERMINATING.error(
                     "cannot restore into namespace %s: it is still terminating".formatted(name),
-                    Remedy.shell("kubectl describe namespace " + ShellText.quoted(name))
+                    Remedy.shell("kubectl describe namespace")
+                            .with(name)
                             .comment("shows what remains; retry when the namespace is gone"));
         }
     }

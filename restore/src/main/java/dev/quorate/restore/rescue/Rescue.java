@@ -45,8 +45,9 @@ import java.util.stream.Stream;
 ///    one that the log continues furthest, and then an empty database if the log begins with the
 ///    cluster. The first replay that passes the comparison is the result.
 /// 3. Otherwise, build a base from the surviving records up to an anchor, which is a log entry with
-///    a known revision ([PartialRescue]). If the replay differs, try a later anchor. The last
-///    replay is the result even if it differs. Doubtful keys are included only on request.
+///    a known revision ([PartialRescue]). If the replay differs, try a later anchor, unless
+///    revisions were reused. The last replay is the result even if it differs. Doubtful keys are
+///    included only on request.
 /// 4. Write the file, verify its structure, and report a [Verdict] with the known losses. Data with
 ///    a CORRUPT alarm is always [Verdict#UNPROVEN].
 ///

@@ -32,7 +32,8 @@ final class DirectoryFailures {
             return failure(
                     ErrorCode.STORE_DENIED,
                     "permission denied: %s".formatted(e.getMessage()),
-                    Remedy.shell("chown -R %s %s".formatted(System.getProperty("user.name"), root))
+                    Remedy.shell("chown -R")
+                            .with(System.getProperty("user.name"), root)
                             .comment("give this user access in another way")
                             .asAlternative(),
                     e);
@@ -85,7 +86,8 @@ final class DirectoryFailures {
                                 "check the path and that its disk is mounted, then run the command"
                                         + " again")
                         .then(
-                                Remedy.shell("mkdir -m 700 -p " + root)
+                                Remedy.shell("mkdir -m 700 -p")
+                                        .with(root)
                                         .comment("to create a new store")),
                 null);
     }
@@ -95,7 +97,8 @@ final class DirectoryFailures {
                 ErrorCode.STORE_NOT_MOUNTED,
                 "the backup store %s is no longer the same directory: its disk may have been unmounted"
                         .formatted(root),
-                Remedy.shell("findmnt -T " + root)
+                Remedy.shell("findmnt -T")
+                        .with(root)
                         .comment("check the mount, mount the disk, then run the command again"),
                 null);
     }
@@ -109,7 +112,8 @@ final class DirectoryFailures {
                                 "check the path and that its disk is mounted, then run the command"
                                         + " again")
                         .then(
-                                Remedy.shell("mkdir -m 700 -p " + root)
+                                Remedy.shell("mkdir -m 700 -p")
+                                        .with(root)
                                         .comment("to create a new store")),
                 null);
     }
@@ -127,7 +131,8 @@ final class DirectoryFailures {
                 ErrorCode.STORE_FAILED,
                 "cannot create the hard link %s: operation not permitted; the directory is immutable, or its file system has no hard links, which atomic writes require"
                         .formatted(target),
-                Remedy.shell("lsattr -d " + target.getParent())
+                Remedy.shell("lsattr -d")
+                        .with(target.getParent())
                         .comment("shows i if it is immutable")
                         .or(
                                 Remedy.check(

@@ -84,6 +84,7 @@ import java.util.function.UnaryOperator;
 ///
 /// 5. Check the store again, and write and delete a test object.
 /// 6. For a takeover, forget any registration of this name, because its key does not own the store.
+///    That deletes its copied credentials, which the next step saves again.
 /// 7. Register the cluster: save its signing key, credentials, spec and record. **This is the point
 ///    of no return:** a running daemon starts to back it up, and a later failure leaves it
 ///    registered until [#forget].

@@ -115,7 +115,9 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                 log.segments().size(),
                 spool,
                 archiver,
-                log.gaps().stream().map(ArchiveService::gap).toList(),
+                log.gaps().stream()
+                        .map(gap -> gap(gap, !log.unintendedGaps().contains(gap)))
+                        .toList(),
                 rolledBack);
     }
 
@@ -142,13 +144,13 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                 beat.lineage());
     }
 
-    private static GapInfo gap(Gap gap) {
+    private static GapInfo gap(Gap gap, boolean intended) {
         return new GapInfo(
                 gap.lineage().text(),
                 gap.first(),
                 gap.last(),
                 gap.reason(),
                 gap.recordedAt(),
-                gap.intended());
+                intended);
     }
 }

@@ -98,7 +98,7 @@ final class StateDirectoryCheck {
                         CheckStatus.WARNING,
                         stateRoot + ": " + mode,
                         limit,
-                        Remedy.shell("chmod 700 " + stateRoot));
+                        Remedy.shell("chmod 700").with(stateRoot));
     }
 
     private Duration skew(Path existing) throws IOException {

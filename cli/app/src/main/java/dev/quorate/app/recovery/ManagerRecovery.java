@@ -53,7 +53,7 @@ import java.util.Optional;
 /// data.
 ///
 /// [#plan] writes nothing. For each cluster in the store, it takes these steps, and skips the
-/// cluster if one fails:
+/// cluster if one refuses. An I/O error ends the whole plan.
 ///
 /// 1. Refuse a name that already has state here, unless an interrupted recovery has left it.
 /// 2. Decrypt the escrow, and require a signer that the operator trusts.

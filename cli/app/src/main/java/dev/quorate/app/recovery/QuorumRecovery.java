@@ -25,9 +25,10 @@ import java.util.Optional;
 ///    including the survivors. Their old data is quarantined. Writes that the source lacks are
 ///    lost.
 ///
-/// This class runs steps 1 to 5, which replace no data. **The point of no return** is in step 6:
-/// the run stages the data, checks again that quorum has not returned, and then writes the new
-/// incarnation to the cluster record. After that write, the same command resumes the recovery.
+/// This class runs step 1, and [InPlacePlanner] steps 2 to 5. They replace no data. **The point of
+/// no return** is in step 6: the run stages the data, checks again that quorum has not returned,
+/// and then writes the new incarnation to the cluster record. After that write, the same command
+/// resumes the recovery.
 public final class QuorumRecovery {
     private final InPlacePlanner planner;
     private final InPlaceCluster cluster;

@@ -2,6 +2,7 @@ package dev.quorate.app.rescue;
 
 import static dev.quorate.ShellText.quoted;
 
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.host.DataProcedure;
@@ -107,8 +108,10 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                                                 + " changes");
         return new RescueProcedures(
                 List.of(
-                        "quorate restore run -c %s --from-file %s --in-place"
-                                .formatted(clusterName(members), quoted(file.toString()))),
+                        Subcommand.RESTORE_RUN
+                                .on(clusterName(members))
+                                .with("--from-file", file, "--in-place")
+                                .text()),
                 kubeadm.lines().toList(),
                 etcd.lines().toList());
     }
@@ -153,9 +156,7 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                                         ? member.name.replaceFirst("-\\d+$", "")
                                         : "")
                         .collect(Collectors.toSet());
-        return names.size() == 1 && !names.contains("")
-                ? quoted(names.iterator().next())
-                : "CLUSTER";
+        return names.size() == 1 && !names.contains("") ? names.iterator().next() : "CLUSTER";
     }
 
     /// Returns the voters that the most recent directory knows, or none if one is unreadable.

@@ -2,7 +2,6 @@ package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
-import dev.quorate.ShellText;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
@@ -362,7 +361,7 @@ public record RestoreService(
         if (!Files.isDirectory(parent)) {
             throw ErrorCode.USAGE.error(
                     "directory %s does not exist".formatted(parent),
-                    Remedy.shell("mkdir -p " + ShellText.quoted(parent.toString())));
+                    Remedy.shell("mkdir -p").with(parent.toString()));
         }
         var plan = planned.preview().inputs().plan();
         var sources = planned.sources();

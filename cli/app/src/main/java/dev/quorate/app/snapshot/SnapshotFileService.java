@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
-import dev.quorate.ShellText;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
@@ -234,7 +233,8 @@ public record SnapshotFileService(
             throw ErrorCode.ALREADY_EXISTS.error(
                     "cannot import %s: backup %s has the same time and revision, but other content"
                             .formatted(snapshot.file(), snapshot.id()),
-                    Remedy.shell("touch " + ShellText.quoted(snapshot.file().toString()))
+                    Remedy.shell("touch")
+                            .with(snapshot.file().toString())
                             .comment("then run the same command again"));
         }
         if (same.isPresent()) {

@@ -209,9 +209,8 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
                     Remedy.shell("systemctl cat quorate")
                             .comment("then set QUORATE_HOME to its state directory")
                             .or(
-                                    Remedy.shell(
-                                                    "systemctl disable --now quorate && rm "
-                                                            + plan.unitFile())
+                                    Remedy.shell("systemctl disable --now quorate && rm")
+                                            .with(plan.unitFile())
                                             .comment("remove that daemon")));
         }
         // A wrong key must not replace one that works.

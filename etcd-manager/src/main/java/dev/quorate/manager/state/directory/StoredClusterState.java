@@ -360,7 +360,8 @@ public final class StoredClusterState implements ClusterState {
                 "cannot check for rolled-back member data: %s is corrupt".formatted(file),
                 Remedy.check("restore the file from a copy")
                         .then(
-                                Remedy.shell("rm " + file)
+                                Remedy.shell("rm")
+                                        .with(file)
                                         .comment(
                                                 "only if no member's data was rolled back, for"
                                                         + " example to a disk snapshot")),
