@@ -96,8 +96,8 @@ class ExternalSpecTest {
                     kubeadm                       | statefulset                   | needs statefulSet.name
                     kubeadm                       | k3s~    statefulSet: {name: a} | contradicts statefulSet
                     installation: kubeadm         | statefulSet: {name: Etcd}     | is not valid
-                    spec:                         | spec:~  members: 3            | does not apply to an external cluster
-                    ssh: {port: 2222}             | dataDir: /data                | does not apply to an external cluster
+                    spec:                         | spec:~  members: 3            | does not apply to an adopted cluster
+                    ssh: {port: 2222}             | dataDir: /data                | does not apply to an adopted cluster
                     ssh: {port: 2222}             | local: true                   | is the same machine as cp1
                     name: cp2                     | name: cp1                     | is already the name
                     """)
