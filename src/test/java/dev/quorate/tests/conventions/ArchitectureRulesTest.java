@@ -221,7 +221,7 @@ class ArchitectureRulesTest {
                     planted(
                             "",
                             "dev.quorate.backup.kubernetes.DecodedObject",
-                            "public record StoredObject(Object json, String kind) {}"),
+                            "public record DecodedObject(Object json, String kind) {}"),
                     planted("", "dev.quorate.restore.Target", "public class Target {}"),
                     planted(
                             "",

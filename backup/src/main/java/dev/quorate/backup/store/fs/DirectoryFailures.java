@@ -132,7 +132,7 @@ final class DirectoryFailures {
                 "cannot create the hard link %s: operation not permitted; the directory is immutable, or its file system has no hard links, which atomic writes require"
                         .formatted(target),
                 Remedy.shell("lsattr -d")
-                        .with(target.getParent())
+                        .with(target.resolveSibling(""))
                         .comment("shows i if it is immutable")
                         .or(
                                 Remedy.check(
