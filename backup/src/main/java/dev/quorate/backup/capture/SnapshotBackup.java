@@ -352,6 +352,7 @@ public final class SnapshotBackup {
             CurrentLineage.unverified(
                     cluster.state(),
                     prior.lastRevision(),
+                    stored.manifest().compactRevision(),
                     stored.manifest().takenAt(),
                     ClusterReconciler.USER);
         }

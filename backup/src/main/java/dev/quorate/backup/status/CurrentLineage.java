@@ -47,7 +47,7 @@ public record CurrentLineage(
     }
 
     /// @param revision the end of the earlier backups
-    /// @param archivedRevision where the archive was interrupted; empty if there has been none
+    /// @param archivedRevision the end of the archive, if etcd has compacted it
     public record Unverified(long revision, Instant at, Optional<Long> archivedRevision) {
         public String message() {
             return "continuity after revision %d is unverified: etcd compacted that revision before the next backup, so a rollback outside Quorate cannot be ruled out"
@@ -101,13 +101,16 @@ public record CurrentLineage(
 
     /// Records that a snapshot could not be compared. A series of such snapshots adds one event to
     /// the cluster's history.
-    public static void unverified(StoredClusterState state, long revision, Instant now, String user)
+    public static void unverified(
+            StoredClusterState state, long revision, long compactRevision, Instant now, String user)
             throws IOException {
         var found =
                 new Unverified(
                         revision,
                         now,
-                        ArchiveWatermark.read(state).map(ArchiveWatermark::revision));
+                        ArchiveWatermark.read(state)
+                                .map(ArchiveWatermark::revision)
+                                .filter(archived -> archived <= compactRevision));
         var last = read(state).orElseThrow();
         if (last.unverifiedAt(now).isEmpty()) {
             state.append(ClusterEvent.of(now, "lineage", found.message(), user));
