@@ -1,5 +1,7 @@
 package dev.quorate.restore;
 
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.rebuild.RebuildOptions;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -9,13 +11,20 @@ import java.util.List;
 
 /// Describes what a restore will do, before anything is changed.
 public record RestorePlan(RestorePoint point, RebuildOptions options) {
+    /// Returns the manifest of the backup that the restore starts from.
+    public Manifest base() {
+        return point.chain().base().manifest();
+    }
+
+    /// Returns the etcd version that the restored data is built for.
+    public EtcdVersion version() {
+        return options.version();
+    }
+
     /// Returns the warnings to show before any restore.
     public List<String> warnings() {
         var warnings = new ArrayList<>(point.warnings());
-        point.chain()
-                .base()
-                .manifest()
-                .encryption()
+        base().encryption()
                 .ifPresent(seal ->
                         warnings.add(
                                 "The backup is encrypted for %s. Restoring it requires --identity FILE."

@@ -267,7 +267,7 @@ class RunbookIT {
         /// Runs last, because all other sections need this cluster.
         void destroyOldCluster() {
             var destroy = new ArrayList<>(section("Quorum is lost").getLast());
-            assertThat(destroy).containsExactly("cluster", "destroy", ArchivedCluster.NAME);
+            assertThat(destroy).containsExactly("cluster", "destroy", "-c", ArchivedCluster.NAME);
 
             execute(destroy);
         }

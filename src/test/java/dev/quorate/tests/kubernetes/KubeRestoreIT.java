@@ -773,7 +773,7 @@ class KubeRestoreIT {
                                         "--etcd-prefix",
                                         "/tenant-a")
                                 .err())
-                .containsPattern("roles/reader -n shared .* --etcd-prefix /tenant-a");
+                .containsPattern("roles/reader -c prod -n shared .* --etcd-prefix /tenant-a");
         restore("role/reader", "-n", "shared", "--etcd-prefix", "/tenant-a", "--confirm", "test")
                 .expect(0);
 
@@ -929,10 +929,9 @@ class KubeRestoreIT {
 
     /// Runs a command that Quorate suggested.
     private static CommandRun run(String suggested) {
-        assertThat(suggested).startsWith("quorate kube restore -c prod ");
-        return restore(
-                (suggested.substring("quorate kube restore -c prod ".length()) + " --yes")
-                        .split(" "));
+        assertThat(suggested).startsWith("quorate kube restore ").contains(" -c prod");
+        String arguments = suggested.replace("quorate kube restore ", "").replace("-c prod", "");
+        return restore((arguments + " --yes").strip().split(" +"));
     }
 
     /// Runs a command as a process, and returns the classes of fabric8 that it has loaded.

@@ -185,7 +185,7 @@ class SshHostIT extends HostContract {
     @Test
     void hostWithoutSshdIsNotSilent() {
         server.succeed("systemctl stop ssh; pkill -x sshd || true");
-        assertSshFails(ErrorCode.SSH_FAILED, "connection refused");
+        assertSshFails(ErrorCode.SSH_REFUSED, "connection refused");
     }
 
     @Test

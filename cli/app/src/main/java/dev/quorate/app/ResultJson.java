@@ -2,9 +2,12 @@ package dev.quorate.app;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 
+import dev.quorate.Remedy;
+import dev.quorate.RemedyRenderer;
 import dev.quorate.manager.json.JsonFormat;
 
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
@@ -24,7 +27,8 @@ public final class ResultJson {
                     .rebuild()
                     .addModule(
                             new SimpleModule("results")
-                                    .addSerializer(Duration.class, new Seconds()))
+                                    .addSerializer(Duration.class, new Seconds())
+                                    .addSerializer(Remedy.class, new Steps()))
                     .enable(MapperFeature.INFER_RECORD_GETTERS_FROM_COMPONENTS_ONLY)
                     .changeDefaultPropertyInclusion(_ ->
                             JsonInclude.Value.construct(
@@ -38,6 +42,22 @@ public final class ResultJson {
 
     public static JsonMapper mapper() {
         return MAPPER;
+    }
+
+    /// Converts a result, and completes every remedy in it.
+    public static JsonNode tree(Object result, RemedyRenderer renderer) {
+        return MAPPER.writer().withAttribute(RemedyRenderer.class, renderer).valueToTree(result);
+    }
+
+    private static final class Steps extends ValueSerializer<Remedy> {
+        @Override
+        public void serialize(Remedy remedy, JsonGenerator json, SerializationContext context) {
+            Remedy complete =
+                    context.getAttribute(RemedyRenderer.class) instanceof RemedyRenderer renderer
+                            ? renderer.render(remedy)
+                            : remedy;
+            context.writeValue(json, complete.steps());
+        }
     }
 
     private static final class Seconds extends ValueSerializer<Duration> {

@@ -10,8 +10,11 @@ import java.time.InstantSource;
 
 /// Records an operation that takes no lock in a cluster's history.
 ///
+/// @param target identifies what is written, whatever the other options
+///
 /// @param command the arguments that repeat the operation
-public record UnlockedOperation(Cluster cluster, String command, InstantSource clock) {
+public record UnlockedOperation(
+        Cluster cluster, String target, String command, InstantSource clock) {
     private static final long NO_EPOCH = 0;
 
     /// Performs the operation and journals its steps.
@@ -25,7 +28,8 @@ public record UnlockedOperation(Cluster cluster, String command, InstantSource c
         var journal =
                 cluster.state()
                         .journal()
-                        .beginUnplanned(kind, caller.user(), command, NO_EPOCH, clock.instant());
+                        .beginUnplanned(
+                                kind, target, caller.user(), command, NO_EPOCH, clock.instant());
         try {
             var outcome = work.run(journal);
             journal.close("done", clock.instant());
@@ -43,12 +47,12 @@ public record UnlockedOperation(Cluster cluster, String command, InstantSource c
         }
     }
 
-    /// Closes the entries of killed runs whose command begins with a prefix.
-    public void closeKilled(String prefix) throws IOException {
+    /// Closes the entries of killed runs with the same target.
+    public void closeKilled() throws IOException {
         var records = cluster.state().journal();
         for (var earlier : records.operations()) {
             if (!earlier.closed()
-                    && earlier.command().startsWith(prefix)
+                    && earlier.target().equals(target)
                     && cluster.state().writable()) {
                 records.resume(earlier, NO_EPOCH).supersede(command, clock.instant());
             }

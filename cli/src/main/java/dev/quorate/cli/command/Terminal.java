@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
 
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
@@ -72,14 +73,18 @@ public final class Terminal implements ProgressListener {
 
     /// Prints a result record as JSON or YAML.
     public void data(Object result, Format format) {
-        var marked = marked(result);
-        data(format == Format.YAML ? Documents.yaml(marked) : Documents.json(marked));
+        Object document = completed(result);
+        data(format == Format.YAML ? Documents.yaml(document) : Documents.json(document));
     }
 
-    private Object marked(Object result) {
-        return commandLine.getCommand() instanceof BaseCommand command && command.unverified()
-                ? ResultJson.mapper().<ObjectNode>valueToTree(result).put("trust", "unverified")
-                : result;
+    /// Renders the remedies of a result as they are in text, and marks an unverified result.
+    private Object completed(Object result) {
+        JsonNode tree =
+                ResultJson.tree(result, new CommandSuggester(commandLine, environment).renderer());
+        if (commandLine.getCommand() instanceof BaseCommand command && command.unverified()) {
+            ((ObjectNode) tree).put("trust", "unverified");
+        }
+        return tree;
     }
 
     /// Prints a result record as JSON or YAML if the format asks for that, and otherwise as text.
@@ -102,7 +107,7 @@ public final class Terminal implements ProgressListener {
 
     /// Starts a JSON or YAML list that may be too large to keep in memory.
     public DocumentStream items(Format format) {
-        return new DocumentStream(out, format, this::marked);
+        return new DocumentStream(out, format, this::completed);
     }
 
     /// Starts a table that may be too large to keep in memory.

@@ -9,7 +9,7 @@ import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.RestorePlan;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -117,14 +117,14 @@ public final class RestorePlanCommand extends TargetCommand {
     /// Returns the command that runs this plan: the same options, and whatever a run needs besides.
     private Remedy runCommand(RestoreService service, RestorePreview.Reachable preview)
             throws IOException {
-        var name = service.scope().name();
-        var options =
-                RestoreOptions.repeated(
-                        spec.commandLine(), name, preview.inputs().request().target());
-        if (preview.inputs().plan().point().chain().base().manifest().encryption().isPresent()) {
+        String name = service.scope().name();
+        RestoreRequest request = preview.inputs().request();
+        RestorePlan plan = preview.inputs().plan();
+        var options = RestoreOptions.repeated(spec.commandLine(), name, request.target());
+        if (plan.base().encryption().isPresent()) {
             options.putIfAbsent("--identity", List.of("--identity", "FILE"));
         }
-        if (!(preview.inputs().request().destination() instanceof RestoreRequest.Undecided)) {
+        if (!(request.destination() instanceof RestoreRequest.Undecided)) {
             return RestoreOptions.runCommand(options);
         }
         Optional<ClusterSpec> managed =
@@ -141,10 +141,11 @@ public final class RestorePlanCommand extends TargetCommand {
                             managed.get().membersForNewCluster());
         }
         options.remove("--etcd-version");
-        EtcdVersion version = preview.inputs().plan().options().version();
+
         return RestoreOptions.runCommand(options)
                 .with("--as", service.freeName(), "-f", "SPEC")
                 .comment(
-                        "SPEC is a spec file with this name, the new hosts and version " + version);
+                        "SPEC is a spec file with this name, the new hosts and version "
+                                + plan.version());
     }
 }

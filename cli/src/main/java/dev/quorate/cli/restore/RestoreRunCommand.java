@@ -13,6 +13,7 @@ import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.restore.RestorePlan;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -81,17 +82,13 @@ public final class RestoreRunCommand extends TargetCommand {
             }
             var result =
                     service.apply(plan, terminal.arguments(), change.timeout, caller(), terminal);
-            if (result.cluster()
-                    .filter(
-                            preview.inputs().plan().point().chain().base().manifest().cluster()
-                                    ::equals)
-                    .isPresent()) {
+            RestorePlan restored = preview.inputs().plan();
+            boolean continuesRepository =
+                    result.cluster().equals(Optional.of(restored.base().cluster()));
+            if (continuesRepository) {
                 backUp(result.cluster().get(), terminal);
             }
-            terminal.print(
-                    result,
-                    output.format,
-                    _ -> print(terminal, result, preview.inputs().plan().options().version()));
+            terminal.print(result, output.format, _ -> print(terminal, result, restored.version()));
             return ExitCode.DONE;
         }
     }

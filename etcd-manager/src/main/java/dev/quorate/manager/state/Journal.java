@@ -27,6 +27,7 @@ public record Journal(JournalStorage storage) {
     static final String KIND = "kind";
     static final String COMMAND = "command";
     static final String USER = "user";
+    private static final String TARGET = "target";
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
@@ -126,6 +127,12 @@ public record Journal(JournalStorage storage) {
             return entries.getFirst().evidence().getOrDefault(USER, "");
         }
 
+        /// Returns what an unplanned operation writes, or an empty string. Runs with the same
+        /// target supersede each other.
+        public String target() {
+            return entries.getFirst().evidence().getOrDefault(TARGET, "");
+        }
+
         /// Returns the user who finished the operation after an interruption, or an empty string.
         public String endedBy() {
             return closed() ? end().evidence().getOrDefault(USER, "") : "";
@@ -218,6 +225,13 @@ public record Journal(JournalStorage storage) {
     /// @param command the command line
     public Writer beginUnplanned(String kind, String user, String command, long epoch, Instant now)
             throws IOException {
+        return beginUnplanned(kind, "", user, command, epoch, now);
+    }
+
+    /// @param target see [Operation#target]
+    public Writer beginUnplanned(
+            String kind, String target, String user, String command, long epoch, Instant now)
+            throws IOException {
         var writer = new Writer(nextId(kind, now), 0, epoch, Map.of());
         writer.append(
                 JournalEntry.Type.OPENED,
@@ -225,7 +239,7 @@ public record Journal(JournalStorage storage) {
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                Map.of(KIND, kind, USER, user, COMMAND, command),
+                Map.of(KIND, kind, TARGET, target, USER, user, COMMAND, command),
                 now);
         return writer;
     }

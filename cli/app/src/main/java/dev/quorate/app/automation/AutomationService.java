@@ -251,7 +251,11 @@ public record AutomationService(
                     || error.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
                 remedy = Optional.of(error.remedy());
             }
-            return new StoreProbeResult(Optional.of(error.problem()), Optional.empty(), remedy);
+            return new StoreProbeResult(
+                    Optional.of(error.problem()),
+                    Optional.empty(),
+                    remedy,
+                    error.code() == ErrorCode.STORE_UNREACHABLE);
         }
     }
 

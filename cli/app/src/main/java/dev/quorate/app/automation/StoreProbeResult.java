@@ -13,14 +13,18 @@ import java.util.Optional;
 ///   the store has no clock
 /// @param problem why the store is unreachable; empty if it is reachable
 /// @param remedy present if checking the store again does not show the remedy
+/// @param silent whether the store has not responded
 public record StoreProbeResult(
-        Optional<String> problem, Optional<Duration> clockAhead, Optional<Remedy> remedy) {
+        Optional<String> problem,
+        Optional<Duration> clockAhead,
+        Optional<Remedy> remedy,
+        boolean silent) {
     public StoreProbeResult(Optional<String> problem, Optional<Duration> clockAhead) {
-        this(problem, clockAhead, Optional.empty());
+        this(problem, clockAhead, Optional.empty(), false);
     }
 
     public static StoreProbeResult unreachable(String problem) {
-        return new StoreProbeResult(Optional.of(problem), Optional.empty());
+        return new StoreProbeResult(Optional.of(problem), Optional.empty(), Optional.empty(), true);
     }
 
     public boolean reachable() {

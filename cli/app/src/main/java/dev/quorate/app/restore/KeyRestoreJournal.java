@@ -66,11 +66,12 @@ public record KeyRestoreJournal(
 
     /// Closes the entries of killed runs of the same restore, whatever their conflict policy.
     public void closeKilled(Cluster cluster) throws IOException {
-        operation(cluster).closeKilled(commandPrefix(cluster.name()));
+        operation(cluster).closeKilled();
     }
 
     private UnlockedOperation operation(Cluster cluster) {
-        return new UnlockedOperation(cluster, command(cluster.name()), clock);
+        return new UnlockedOperation(
+                cluster, commandPrefix(cluster.name()), command(cluster.name()), clock);
     }
 
     /// Returns a command that resumes the restore. It names the revision, because `now-1h` would

@@ -165,20 +165,23 @@ public record KubeRestoreService(
     /// Closes the history entries of killed runs of the same restore.
     public void closeKilled(Plan plan, List<String> options) throws IOException {
         if (scope.clusterExists()) {
-            operation(plan, options).closeKilled(operation(plan, List.of()).command() + " ");
+            operation(plan, options).closeKilled();
         }
     }
 
     private UnlockedOperation operation(Plan plan, List<String> options) {
-        var command =
-                "kube restore -c %s%s --to-revision %s@%d%s"
+        String target =
+                "kube restore -c %s%s --to-revision %s@%d"
                         .formatted(
                                 scope.name(),
                                 ShellText.arguments(plan.selection().arguments()),
                                 plan.point().lineage(),
-                                plan.point().revision(),
-                                ShellText.arguments(options));
-        return new UnlockedOperation(scope.cluster().orElseThrow(), command, clock);
+                                plan.point().revision());
+        return new UnlockedOperation(
+                scope.cluster().orElseThrow(),
+                target,
+                target + ShellText.arguments(options),
+                clock);
     }
 
     private Result create(Plan plan, ProgressListener progress)

@@ -7,7 +7,8 @@ import dev.quorate.Text;
 import java.time.Duration;
 
 /// The line that the daemon reports to systemd. `systemctl status` shows it, and `daemon install`
-/// reads it to learn whether the running daemon has reached each cluster and its backup store.
+/// reads it to learn whether the running daemon has reached each cluster and its backup store. Only
+/// the first word is interpreted.
 public record ServiceStatus(String text) {
     /// The remedy for a daemon that is not running.
     public static final Remedy START_DAEMON =
@@ -19,6 +20,7 @@ public record ServiceStatus(String text) {
 
     private static final String OK = "OK: ";
     private static final String FAILING = "Failing: ";
+    private static final String UNREACHABLE = "Unreachable: ";
 
     /// systemd drops a notification that is longer than 4096 bytes.
     private static final int LENGTH_MAX = 1000;
@@ -33,8 +35,17 @@ public record ServiceStatus(String text) {
 
     /// @param problem in the style of an error's problem
     public static ServiceStatus failing(String problem) {
-        var line = problem.replaceAll("\\p{Cntrl}+", " ");
-        return new ServiceStatus(FAILING + line.substring(0, Math.min(line.length(), LENGTH_MAX)));
+        return of(FAILING, problem);
+    }
+
+    /// Reports a cluster or a store that has not responded.
+    public static ServiceStatus unreachable(String problem) {
+        return of(UNREACHABLE, problem);
+    }
+
+    private static ServiceStatus of(String kind, String problem) {
+        String line = problem.replaceAll("\\p{Cntrl}+", " ");
+        return new ServiceStatus(kind + line.substring(0, Math.min(line.length(), LENGTH_MAX)));
     }
 
     public boolean isOk() {
@@ -42,14 +53,14 @@ public record ServiceStatus(String text) {
     }
 
     public boolean isFailing() {
-        return text.startsWith(FAILING);
+        return text.startsWith(FAILING) || text.startsWith(UNREACHABLE);
     }
 
     /// Returns whether this is a failure that has lasted long enough to be reported. A new daemon
-    /// may have to start the members first. A timeout gets longer, because a JVM that starts on a
+    /// may have to start the members first. Silence gets longer, because a JVM that starts on a
     /// busy machine causes it too. etcd may end such a slow handshake by closing the connection.
     public boolean isConfirmedAfter(Duration lasted) {
-        boolean mayBeSlow = text.contains("timed out") || text.contains(" closed");
+        boolean mayBeSlow = text.startsWith(UNREACHABLE);
         return isFailing() && lasted.toSeconds() >= (mayBeSlow ? 90 : 15);
     }
 

@@ -9,23 +9,13 @@ import java.time.Duration;
 class ServiceStatusTest {
     @Test
     void timeoutMustLastLongerThanARefusal() {
-        var refused = ServiceStatus.failing("cannot reach localhost:2379: Connection refused");
-        var slow = ServiceStatus.failing("127.0.0.1:2379: status timed out after 5s");
+        var refused = ServiceStatus.failing("cannot reach localhost:2379: bad certificate");
+        var slow = ServiceStatus.unreachable("127.0.0.1:2379: status timed out after 5s");
 
         assertThat(refused.isConfirmedAfter(Duration.ofSeconds(1))).isFalse();
         assertThat(refused.isConfirmedAfter(Duration.ofSeconds(15))).isTrue();
         assertThat(slow.isConfirmedAfter(Duration.ofSeconds(15))).isFalse();
         assertThat(slow.isConfirmedAfter(Duration.ofSeconds(90))).isTrue();
         assertThat(ServiceStatus.starting("prod").isConfirmedAfter(Duration.ofHours(1))).isFalse();
-    }
-
-    @Test
-    void closedConnectionMustLastAsLongAsATimeout() {
-        var closed =
-                ServiceStatus.failing(
-                        "cannot reach 127.0.0.1:2379: Network closed for unknown reason");
-
-        assertThat(closed.isConfirmedAfter(Duration.ofSeconds(15))).isFalse();
-        assertThat(closed.isConfirmedAfter(Duration.ofSeconds(90))).isTrue();
     }
 }

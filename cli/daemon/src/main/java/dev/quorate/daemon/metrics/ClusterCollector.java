@@ -227,19 +227,28 @@ public final class ClusterCollector implements ReconcileListener {
                                     view.map(last ->
                                             "no member is responding" + last.endpointProblem()))
                             .or(() -> decision.map(ReconcileStatus::text));
+            if (cause.isEmpty()) {
+                return Optional.of(ServiceStatus.starting(name));
+            }
+            boolean refused =
+                    view.stream()
+                            .flatMap(last -> last.probes().values().stream())
+                            .anyMatch(result -> result.refusal().isPresent());
+            boolean silent = failure.isEmpty() && view.isPresent() && !refused;
             return Optional.of(
-                    cause.map(text ->
-                                    ServiceStatus.failing(
-                                            "cannot reach %s: %s".formatted(name, text)))
-                            .orElse(ServiceStatus.starting(name)));
+                    contactFailure("cannot reach %s: %s".formatted(name, cause.get()), silent));
         }
         if (store().isEmpty()) {
             return Optional.of(ServiceStatus.starting("the backup store of " + name));
         }
-        return store().flatMap(StoreProbeResult::problem)
-                .map(text ->
-                        ServiceStatus.failing(
-                                "cannot use the backup store of %s: %s".formatted(name, text)));
+        StoreProbeResult probed = store().orElseThrow();
+        return probed.problem()
+                .map(text -> "cannot use the backup store of %s: %s".formatted(name, text))
+                .map(problem -> contactFailure(problem, probed.silent()));
+    }
+
+    private static ServiceStatus contactFailure(String problem, boolean silent) {
+        return silent ? ServiceStatus.unreachable(problem) : ServiceStatus.failing(problem);
     }
 
     /// Records etcd's error if it would deny a snapshot.

@@ -69,7 +69,7 @@ class MetricsRoutesTest {
         assertThat(metrics.serviceStatus().text())
                 .startsWith("Starting: waiting for the backup store");
 
-        collector.storeProbed(StoreProbeResult.unreachable("access denied"));
+        collector.storeProbed(new StoreProbeResult(Optional.of("access denied"), Optional.empty()));
         assertThat(metrics.serviceStatus().text())
                 .startsWith("Failing: ")
                 .endsWith("\"dev\": access denied");

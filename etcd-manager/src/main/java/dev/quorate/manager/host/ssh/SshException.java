@@ -34,7 +34,7 @@ public final class SshException extends IOException {
                 isRejection()
                         || error.code() == ErrorCode.SSH_HOST_KEY_CHANGED
                         || error.code() == ErrorCode.SSH_HOST_KEY_UNKNOWN
-                        || error.problem().endsWith("connection refused");
+                        || error.code() == ErrorCode.SSH_REFUSED;
         if (!refused) {
             return Optional.empty();
         }

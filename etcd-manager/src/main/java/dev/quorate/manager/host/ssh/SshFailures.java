@@ -76,6 +76,10 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
             if (SILENT.matcher(reason).matches() && !NOT_SILENT.matcher(log).find()) {
                 return silent(NO_ANSWER);
             }
+            if (reason.equals("connection refused")) {
+                return failure(
+                        ErrorCode.SSH_REFUSED, reason, Remedy.shell("%s true".formatted(login())));
+            }
         }
         // An overloaded sshd accepts the connection but sends no banner.
         return failure(
