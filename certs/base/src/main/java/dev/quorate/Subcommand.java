@@ -45,6 +45,7 @@ public enum Subcommand {
     CLUSTER_RESUME("cluster resume", StoreUse.NONE),
     CLUSTER_SCALE("cluster scale", StoreUse.NONE),
     CLUSTER_STATUS("cluster status", StoreUse.NONE),
+    CLUSTER_TAKE_OVER("cluster take-over", StoreUse.NONE),
     CLUSTER_UPGRADE("cluster upgrade", StoreUse.NONE),
     DAEMON_INSTALL("daemon install", StoreUse.NONE),
     DAEMON_NOTIFY_TEST("daemon notify-test", StoreUse.NONE),

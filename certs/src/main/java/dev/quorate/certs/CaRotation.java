@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Replaces the CAs of a cluster. The phase decides which CAs are trusted and which CA signs, so
 /// that certificates can be issued at any point of a rotation.
@@ -88,8 +89,8 @@ public record CaRotation(ClusterPki pki) {
         return pki.directory().resolve("ca-bundle.pem");
     }
 
-    /// Returns whether a CA that is being replaced is outside its validity, so that members cannot
-    /// connect to each other.
+    /// Returns whether a CA that is being replaced is outside its validity or lost, so that members
+    /// cannot be switched one at a time.
     public boolean causesOutage(Instant now) throws IOException {
         return Files.exists(file("outage"))
                 || List.of(pki.peerCaCertificate(), pki.clientCaCertificate()).stream()
@@ -167,7 +168,7 @@ public record CaRotation(ClusterPki pki) {
                                 || (current == Phase.ROLLING_BACK && wanted == Phase.STARTING)
                         ? wanted
                         : current;
-        DurableFiles.replace(file("phase"), (phase + "\n").getBytes(StandardCharsets.US_ASCII));
+        store(phase);
         if (phase == Phase.FINISHING) {
             for (var name : List.of(ClusterPki.PEER_CA, ClusterPki.CLIENT_CA)) {
                 next(name).save(pki.directory().resolve(name));
@@ -183,6 +184,37 @@ public record CaRotation(ClusterPki pki) {
         for (var name : CertificateStatus.names(pki.clients())) {
             updateTrust(pki.client(name), ClusterPki.CLIENT_CA);
         }
+    }
+
+    /// Replaces retired CAs without ever trusting them again. Members cannot connect to this
+    /// manager until the rotation is finished.
+    public void replaceRetired(String cluster, ClusterPki.Validity validity, Instant now)
+            throws IOException {
+        pki.change(() -> {
+            DurableFiles.deleteTree(file("phase"));
+            createCas(cluster, validity.ca(), now);
+            String newCa = Pem.encode(List.of(next(ClusterPki.CLIENT_CA).certificate()));
+            DurableFiles.replace(bundle(), newCa.getBytes(StandardCharsets.US_ASCII));
+            // A member without certificates gets new ones when it is started.
+            DurableFiles.deleteTree(pki.members());
+            DurableFiles.replace(file("outage"), new byte[0]);
+            store(Phase.FINISHING);
+            pki.issueClient(ClusterPki.OWN_CLIENT, validity.leaf(), now);
+            write(Phase.FINISHING, cluster, validity, now);
+        });
+    }
+
+    private void store(Phase phase) throws IOException {
+        DurableFiles.replace(file("phase"), (phase + "\n").getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /// Returns the serial numbers of the CAs that members trust in this phase.
+    public List<String> trustedSerialNumbers() throws IOException {
+        return Stream.concat(
+                        trusted(ClusterPki.PEER_CA).stream(),
+                        trusted(ClusterPki.CLIENT_CA).stream())
+                .map(SerialNumbers::of)
+                .toList();
     }
 
     private void createCas(String cluster, Duration validity, Instant now) throws IOException {
@@ -245,7 +277,7 @@ public record CaRotation(ClusterPki pki) {
         return CertificateAuthority.load(file(authority));
     }
 
-    private Path file(String name) {
+    Path file(String name) {
         return pki.directory().resolve("rotation").resolve(name);
     }
 }

@@ -323,6 +323,15 @@ public final class ClusterPki {
         return new CaRotation(this);
     }
 
+    /// Returns the files that change with the CAs or the signing key. Some may not exist.
+    public List<Path> settingsFiles() {
+        return List.of(
+                peerCaFiles().certificateFile(),
+                clientCaFiles().certificateFile(),
+                rotation().file("phase"),
+                signerFile(directory));
+    }
+
     public Path directory() {
         return directory;
     }

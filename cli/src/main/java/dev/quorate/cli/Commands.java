@@ -48,6 +48,7 @@ import dev.quorate.cli.cluster.ClusterPauseCommand;
 import dev.quorate.cli.cluster.ClusterResumeCommand;
 import dev.quorate.cli.cluster.ClusterScaleCommand;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
+import dev.quorate.cli.cluster.ClusterTakeOverCommand;
 import dev.quorate.cli.cluster.LeaderCommand;
 import dev.quorate.cli.cluster.LeaderMoveCommand;
 import dev.quorate.cli.cluster.OpsCommand;
@@ -209,6 +210,7 @@ final class Commands {
                 new Verb("create", ClusterCreateCommand::new),
                 new Verb("adopt", ClusterAdoptCommand::new),
                 new Verb("forget", ClusterForgetCommand::new),
+                new Verb("take-over", ClusterTakeOverCommand::new),
                 new Verb("list", ClusterListCommand::new),
                 new Verb("status", ClusterStatusCommand::new),
                 new Verb("env", ClusterEnvCommand::new),

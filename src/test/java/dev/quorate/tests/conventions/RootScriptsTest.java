@@ -25,11 +25,17 @@ class RootScriptsTest {
     private static final Map<String, String> SAFE_VARIABLES =
             Map.of(
                     "change.sh",
-                            "state|epoch|cluster_uid|user|draft|pair|generation|drop_in|enabled|unit|unit_file|config",
-                    "read.sh", "config|pid",
-                    "kubeadm.sh", "manifests|stopped|pod|file|unpacked|path",
-                    "systemd.sh", "file",
-                    "volume.sh", "mount");
+                    "state|epoch|cluster_uid|user|draft|pair|generation|drop_in|enabled|unit|unit_file|config",
+                    "claim.sh",
+                    "token|token_link",
+                    "read.sh",
+                    "config|pid",
+                    "kubeadm.sh",
+                    "manifests|stopped|pod|file|unpacked|path",
+                    "systemd.sh",
+                    "file",
+                    "volume.sh",
+                    "mount");
 
     /// The functions whose arguments are paths of root, or configuration that is only read.
     private static final Set<String> SAFE_FUNCTIONS =

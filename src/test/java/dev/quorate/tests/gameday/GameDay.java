@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.tests.fixture.CommandRun;
@@ -110,13 +111,7 @@ public final class GameDay implements AutoCloseable {
             if (i == scenario.copiedAt()) {
                 manager.copyState(root.resolve("copy"));
             }
-            var step = scenario.history().get(i);
-            manager.log("== " + step);
-            var command = prepare(step, false);
-            if (!command.isEmpty()) {
-                succeed(command);
-            }
-            application.verify();
+            take(scenario.history().get(i));
         }
         strike(scenario.first());
         var second = scenario.second();
@@ -134,6 +129,16 @@ public final class GameDay implements AutoCloseable {
         checkBackupsAndSpec();
         return "healthy after %s commands, %d announced losses"
                 .formatted(commands, application.audit().lost());
+    }
+
+    /// Takes a whole step, and checks the application's writes.
+    public void take(Step step) throws Exception {
+        manager.log("== " + step);
+        String command = prepare(step, false);
+        if (!command.isEmpty()) {
+            succeed(command);
+        }
+        application.verify();
     }
 
     /// Does the first part of a step, and returns its last command, if any.
@@ -209,8 +214,12 @@ public final class GameDay implements AutoCloseable {
                         knowledge.get("--trust FINGERPRINT"));
     }
 
-    public String identity() {
-        return scenario.encrypted() ? " --identity " + identity : "";
+    public String identity() throws IOException {
+        return scenario.encrypted()
+                        || (Files.exists(storedSpec())
+                                && Files.readString(storedSpec()).contains("encryption:"))
+                ? " --identity " + identity
+                : "";
     }
 
     private Path storedSpec() {
@@ -254,8 +263,7 @@ public final class GameDay implements AutoCloseable {
     }
 
     private void confirmed(List<String> command, String plan, long revision) {
-        if (plan.replaceAll("\\s+", " ")
-                .contains("get their number, settings and CAs from this state")) {
+        if (command.contains(ClaimConflict.OVERRIDE)) {
             // The operator has accepted the size in an outdated spec.
             voters = Math.min(voters, 3);
         }
@@ -278,7 +286,7 @@ public final class GameDay implements AutoCloseable {
         return run;
     }
 
-    private void strike(Disaster disaster) throws Exception {
+    public void strike(Disaster disaster) throws Exception {
         manager.log("== " + disaster);
         switch (disaster.kind()) {
             case MINORITY_LOST, MAJORITY_LOST, ALL_LOST -> loseMembers(disaster);
@@ -401,7 +409,7 @@ public final class GameDay implements AutoCloseable {
         voters = now;
     }
 
-    private void checkBackupsAndSpec() throws IOException, InterruptedException {
+    public void checkBackupsAndSpec() throws IOException, InterruptedException {
         manager.log("== final checks");
         long revision = application.revision();
         succeed("backup now -c prod --wait");

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /// The history and the disasters that a seed stands for.
@@ -186,22 +185,6 @@ public record Scenario(
                 adopted(first),
                 timing,
                 second.map(Scenario::adopted));
-    }
-
-    /// Returns this scenario without CA rotations, which check real TLS handshakes.
-    public Scenario withoutTls() {
-        UnaryOperator<Step> step = each -> each == Step.ROTATE_CA ? Step.RESTORE : each;
-        UnaryOperator<Disaster> disaster =
-                each -> new Disaster(each.kind(), step.apply(each.operation()), each.whole());
-        return new Scenario(
-                seed,
-                encrypted,
-                daemon,
-                history.stream().map(step).toList(),
-                copiedAt,
-                disaster.apply(first),
-                timing,
-                second.map(disaster));
     }
 
     /// Returns a scenario for a test that does not play it, but sets up its cluster.

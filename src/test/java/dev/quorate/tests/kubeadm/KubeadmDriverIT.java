@@ -39,7 +39,7 @@ class KubeadmDriverIT extends InPlaceDriverContract {
     @Override
     protected InPlaceDriver open(Cluster cluster) throws Exception {
         return new NodeDriver(
-                Nodes.read(cluster, quorate.stateRoot(), Optional.empty()),
+                Nodes.read(cluster, Optional.empty()),
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE);

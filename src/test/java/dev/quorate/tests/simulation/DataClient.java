@@ -29,6 +29,8 @@ import java.util.Set;
 /// Adds the calls that read data to the model's etcd client. They take no time, because helper
 /// threads make some of them.
 final class DataClient extends ForwardingEtcd implements WatchClient {
+    private static final String UNKNOWN_CA = "x509: certificate signed by unknown authority";
+
     private final Deployment deployment;
     private final ModelSite site;
     private final ModelPorts ports;
@@ -49,6 +51,11 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
         if (probe.status().isEmpty() && site.runs(site.hostOf(endpoint))) {
             return new EndpointProbe(
                     Optional.empty(), false, false, List.of(), "timed out", Kind.DEADLINE);
+        }
+        if (probe.status().isPresent()
+                && !deployment.tls.accepts(site.hostOf(endpoint), credentials)) {
+            return new EndpointProbe(
+                    Optional.empty(), false, false, List.of(), UNKNOWN_CA, Kind.UNTRUSTED);
         }
         return probe;
     }

@@ -29,7 +29,13 @@ final class Deployment implements Site, AutoCloseable {
     final Path root;
     final ModelSite site;
     final SplittableRandom random;
-    final ModelManager manager = new ModelManager(this);
+    final ModelTls tls;
+    final StoreAudit storeAudit;
+    final ModelManager manager = new ModelManager(this, false);
+
+    /// The machine of a manager that was replaced.
+    final ModelManager deposed = new ModelManager(this, true);
+
     final ModelApplication application = new ModelApplication(this);
 
     private boolean wiped;
@@ -60,6 +66,8 @@ final class Deployment implements Site, AutoCloseable {
                                 .readStored("spec", spec())
                                 .orThrow()
                                 .requireManaged());
+        tls = new ModelTls(site);
+        storeAudit = new StoreAudit(site);
     }
 
     /// Creates the cluster, takes its first backup, and starts the client.

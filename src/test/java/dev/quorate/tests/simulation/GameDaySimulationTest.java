@@ -92,10 +92,17 @@ class GameDaySimulationTest {
         // Every tenth seed begins with a power cut.
         long number =
                 seed % Scenario.FIRST_POWER_CUT + (seed % 10 == 3 ? Scenario.FIRST_POWER_CUT : 0);
-        Scenario scenario = Scenario.of(number).withoutTls();
+        Scenario scenario = Scenario.of(number);
         try (var deployment = new Deployment(seed)) {
             try (GameDay day = deployment.create(scenario)) {
-                day.play();
+                if (seed % 10 == 1 || seed % 10 == 8) {
+                    new ManagerDay(new Story(deployment, day)).play();
+                } else {
+                    day.play();
+                }
+                assertThat(deployment.tls.converged())
+                        .as("all members have the current CAs")
+                        .isTrue();
                 addTrouble(deployment, day);
                 return Optional.empty();
             } catch (Exception | AssertionError | Violation failed) {

@@ -37,6 +37,7 @@ final class ModelDaemon {
     private static final Duration TASK_INTERVAL = Duration.ofSeconds(10);
 
     private final Deployment deployment;
+    private final ModelManager manager;
     private final List<ModelProgram> threads = new ArrayList<>();
 
     private interface Loop {
@@ -59,7 +60,8 @@ final class ModelDaemon {
         }
     }
 
-    ModelDaemon(Deployment deployment) {
+    ModelDaemon(Deployment deployment, ModelManager manager) {
+        this.manager = manager;
         this.deployment = deployment;
         start("daemon-repair", ModelDaemon::reconcile);
         start("daemon-archive", ModelDaemon::archive);
@@ -67,13 +69,13 @@ final class ModelDaemon {
     }
 
     private void start(String name, Loop loop) {
-        var model = new ModelPorts(deployment, name);
+        var model = new ModelPorts(deployment, name, manager.deposed);
         boolean first = threads.isEmpty();
         threads.add(model.program);
         model.program.start(() -> {
             Ports ports = model.ports();
             var services =
-                    new Services(Map.of("QUORATE_HOME", deployment.home().toString()), ports);
+                    new Services(Map.of("QUORATE_HOME", manager.stateRoot().toString()), ports);
             ManagerState state = services.clusters().managerState();
             if (first) {
                 var _ = state.daemonLocks().takeYielding(Role.LEADER, "daemon run", "daemon");

@@ -26,6 +26,7 @@ final class ModelManager extends Manager {
 
     private static final Duration COMMAND_MAX = Duration.ofHours(1);
 
+    final boolean deposed;
     private final Deployment deployment;
     private Optional<ModelDaemon> daemon = Optional.empty();
     private Optional<Instant> began = Optional.empty();
@@ -38,7 +39,8 @@ final class ModelManager extends Manager {
         void strike(ModelProgram command) throws IOException;
     }
 
-    ModelManager(Deployment deployment) {
+    ModelManager(Deployment deployment, boolean deposed) {
+        this.deposed = deposed;
         this.deployment = deployment;
     }
 
@@ -59,7 +61,16 @@ final class ModelManager extends Manager {
 
     @Override
     protected Path stateRoot() {
-        return deployment.home();
+        return deposed ? deployment.root.resolve("deposed") : deployment.home();
+    }
+
+    @Override
+    public void log(String text) {
+        if (deposed) {
+            deployment.manager.log("on the old machine: " + text);
+        } else {
+            super.log(text);
+        }
     }
 
     @Override
@@ -70,7 +81,7 @@ final class ModelManager extends Manager {
 
     @Override
     protected CommandRun execute(List<String> command) {
-        var model = new ModelPorts(deployment, "command");
+        var model = new ModelPorts(deployment, "command", deposed);
         var result = new AtomicReference<CommandRun>();
         var truths = new ArrayList<Truth>();
         boolean status = command.subList(0, 2).equals(List.of("cluster", "status"));
@@ -132,7 +143,7 @@ final class ModelManager extends Manager {
     @Override
     protected void startDaemon() {
         if (daemon.isEmpty()) {
-            daemon = Optional.of(new ModelDaemon(deployment));
+            daemon = Optional.of(new ModelDaemon(deployment, this));
         }
         deployment.pass(5);
     }

@@ -42,20 +42,29 @@ final class ModelPorts {
 
     final ModelProgram program;
     private final Deployment deployment;
+    private final boolean deposed;
 
     /// The work of the process's other threads, which runs while it waits for a watch or a retry.
     ModelProgram.Body whileIdle = () -> {};
 
     ModelPorts(Deployment deployment, String name) {
+        this(deployment, name, false);
+    }
+
+    ModelPorts(Deployment deployment, String name, boolean deposed) {
+        this.deposed = deposed;
         this.deployment = deployment;
-        this.program = deployment.site.newProgram(name);
+        this.program =
+                deposed
+                        ? deployment.site.newDeposedProgram(name)
+                        : deployment.site.newProgram(name);
     }
 
     Ports ports() {
         return new Ports(
                 new ClusterConnector(
                         credentials -> new DataClient(deployment, this, credentials),
-                        _ -> program.hosts(this::copyData),
+                        owner -> program.hosts(owner, deployment.tls::installed, this::copyData),
                         program.fanOut(),
                         new VirtualClock()),
                 root -> new ManagerState(root, new ModelState(new FileStateStore(root), program)),
@@ -121,12 +130,18 @@ final class ModelPorts {
         public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
                 throws IOException, InterruptedException {
             program.beforeEffect();
-            return super.put(key, source, condition);
+            if (condition == PutCondition.ALWAYS) {
+                deployment.storeAudit.destroying(key, deposed);
+            }
+            PutResult result = super.put(key, source, condition);
+            deployment.storeAudit.written(this, key, deposed);
+            return result;
         }
 
         @Override
         public void delete(ObjectKey key) throws IOException {
             program.beforeEffect();
+            deployment.storeAudit.destroying(key, deposed);
             super.delete(key);
         }
     }

@@ -258,7 +258,8 @@ class RecoveryScenariosTest {
             story.run("cluster upgrade 3.7.3").expect(0);
             story.deployment.manager.rollBackState(copy);
 
-            assertThat(story.run("cluster apply").expect(6).err()).contains("cluster scale 5");
+            assertThat(story.run("cluster apply").expect(6).err()).contains("cluster take-over");
+            story.run("cluster take-over").expect(0);
             story.run(story.backUp()).expect(0);
 
             assertThat(story.expect("HEALTHY").path("members").findValuesAsString("version"))
@@ -374,8 +375,8 @@ class RecoveryScenariosTest {
             story.deployment.manager.rollBackState(copy);
             story.deployment.serving().forEach(host -> story.deployment.wipe(host, true));
 
-            assertThat(story.run("dr recover-quorum --dry-run").err())
-                    .contains("The store has a newer escrow");
+            assertThat(story.run("dr recover-quorum --dry-run").expect(6).err())
+                    .contains("is outdated: the backup store has settings version");
         });
     }
 

@@ -34,7 +34,7 @@ final class Story {
         void play(Story story) throws Exception;
     }
 
-    private Story(Deployment deployment, GameDay day) {
+    Story(Deployment deployment, GameDay day) {
         this.deployment = deployment;
         this.day = day;
     }

@@ -7,6 +7,7 @@ import dev.quorate.ShellText;
 import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostScript;
+import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.tests.hosts.Workstation;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -28,6 +29,8 @@ class PlantedLinksIT {
     private static final String NAMESPACES = "unshare --mount --pid --fork --mount-proc ";
     private static final String VOLUME =
             "restore/src/main/resources/dev/quorate/restore/statefulset/volume.sh";
+    private static final String TOKEN =
+            "token_link=/run/claim\n" + ClaimRecord.NONE.shellVariables();
     private static final String CALL = "\"$@\"\n";
 
     /// Checks the result of a run without an attacker.
@@ -80,7 +83,11 @@ class PlantedLinksIT {
 
     @Test
     void managedServerFollowsNoLink() throws Exception {
-        var script = script("common.sh", "read.sh", "change.sh") + "user=nobody\n" + CALL;
+        var script =
+                TOKEN
+                        + script("claim.sh", "common.sh", "read.sh", "change.sh")
+                        + "user=nobody\n"
+                        + CALL;
         var calls =
                 """
                 server() { run planted uid 1 $DATA "$@"; }
@@ -98,7 +105,11 @@ class PlantedLinksIT {
 
     @Test
     void externalNodeFollowsNoLink() throws Exception {
-        var script = script("node.sh") + "running() { false; }; enabled() { false; }\n" + CALL;
+        var script =
+                TOKEN
+                        + script("claim.sh", "node.sh")
+                        + "running() { false; }; enabled() { false; }\n"
+                        + CALL;
         var calls =
                 """
                 node() { run $DATA $WAL nobody: "$@"; }
@@ -124,7 +135,7 @@ class PlantedLinksIT {
                 stat -c %U:%a $DATA | grep -x nobody:700
                 """;
 
-        assertThat(followedLinks(script("node.sh") + CALL, calls)).isEmpty();
+        assertThat(followedLinks(TOKEN + script("claim.sh", "node.sh") + CALL, calls)).isEmpty();
     }
 
     @Test
@@ -161,7 +172,8 @@ class PlantedLinksIT {
 
     @Test
     void stagingLeavesRoomOnASeparateLogDisk() throws Exception {
-        Files.writeString(directory.resolve("script"), script("node.sh") + CALL);
+        Files.writeString(
+                directory.resolve("script"), TOKEN + script("claim.sh", "node.sh") + CALL);
         var calls =
                 """
                 mkdir -p member/wal data log; echo new >member/wal/0.wal; tar -czf upload member
@@ -178,7 +190,8 @@ class PlantedLinksIT {
 
     @Test
     void quarantinedDataIsNotCopiedWithoutItsLog() throws Exception {
-        Files.writeString(directory.resolve("script"), script("node.sh") + CALL);
+        Files.writeString(
+                directory.resolve("script"), TOKEN + script("claim.sh", "node.sh") + CALL);
 
         var run =
                 shell().run(
@@ -202,7 +215,10 @@ class PlantedLinksIT {
                 expect grep -x old /run/copies$DATA/member/snap/db
                 """;
 
-        assertThat(followedLinks(script("node.sh", "kubeadm.sh") + CALL, calls + INSTALLED))
+        assertThat(
+                        followedLinks(
+                                TOKEN + script("claim.sh", "node.sh", "kubeadm.sh") + CALL,
+                                calls + INSTALLED))
                 .isEmpty();
     }
 

@@ -17,6 +17,8 @@ import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord.State;
 import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.host.QuarantinedData;
+import dev.quorate.manager.host.fence.FixedClaimant;
+import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.host.ssh.SshHost;
@@ -42,6 +44,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -80,10 +83,47 @@ class SshHostIT extends HostContract {
                         new ClusterPki.Validity(Duration.ofDays(30), Duration.ofDays(1)),
                         Instant.now());
         issueCertificates();
-        ssh =
-                new SshHost(
-                        new SshHost.Owner(
-                                directory, "prod", "uid-1", pki::member, InstantSource.system()));
+        ssh = new SshHost(manager(1));
+    }
+
+    private SshHost.Owner manager(long claim) {
+        return new SshHost.Owner(
+                directory,
+                "prod",
+                "uid-1",
+                pki::member,
+                FixedClaimant.withClaim(claim),
+                InstantSource.system());
+    }
+
+    @Test
+    void rejectsEveryChangeFromAnOlderClaimWhateverItsEpoch() throws Exception {
+        startNewMember();
+        try (var successor = new SshHost(manager(2))) {
+            successor.claim(host());
+        }
+
+        assertRefused(
+                ErrorCode.MANAGER_REPLACED, () -> ssh.fenced(new Epoch(99)).stop(host(), TIMEOUT));
+        assertRefused(ErrorCode.MANAGER_REPLACED, () -> ssh.discardStaged(host()));
+        assertRefused(ErrorCode.MANAGER_REPLACED, () -> ssh.claim(host()));
+        assertThat(facts().process()).isInstanceOf(MemberProcess.Running.class);
+        assertThat(facts().token().orElseThrow().claim().machine()).isEqualTo("ops-2");
+    }
+
+    @Test
+    void adoptedNodeRejectsChangesButNotReadsOnceItIsClaimed() throws Exception {
+        var first = new ExternalNode(host(), manager(0), Optional.of("etcd.service"));
+        first.claim();
+        assertThat(first.token()).isEmpty();
+
+        new ExternalNode(host(), manager(1), Optional.of("etcd")).claim();
+
+        assertRefused(
+                ErrorCode.MANAGER_REPLACED,
+                () -> first.call("stop etcd", "stop_etcd", "etcd.service"));
+        assertThat(first.token().orElseThrow().claim().machine()).isEqualTo("ops-1");
+        assertThat(first.read("/etc/passwd")).contains("root");
     }
 
     @AfterEach

@@ -35,7 +35,7 @@ class SystemdDriverIT extends InPlaceDriverContract {
     @Override
     protected InPlaceDriver open(Cluster cluster) throws Exception {
         return new NodeDriver(
-                Nodes.read(cluster, quorate.stateRoot(), Optional.empty()),
+                Nodes.read(cluster, Optional.empty()),
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE);

@@ -47,6 +47,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
@@ -171,8 +172,14 @@ public final class SnapshotBackup {
         ScratchDirectory scratch = scratchWithSpaceFor(before.view());
 
         var warnings = new ArrayList<String>();
+        Optional<OperatorException> deposed =
+                repository.compareManager(cluster, before.prior().earlier());
         recordClusterInStore(lock, before, signer).ifPresent(warnings::add);
-        updateEscrow(lock, store).ifPresent(warnings::add);
+        if (deposed.isPresent()) {
+            warnings.add(deposed.get().problem());
+        } else {
+            publishSettings(lock, store).ifPresent(warnings::add);
+        }
 
         Path file = scratch.newFile();
         try {
@@ -285,17 +292,12 @@ public final class SnapshotBackup {
     }
 
     /// Returns a warning if the escrow stays outdated.
-    private Optional<String> updateEscrow(HeldLock lock, StoreAddress store)
+    private Optional<String> publishSettings(HeldLock lock, StoreAddress store)
             throws IOException, InterruptedException {
-        if (cluster.spec().backup().escrow().isEmpty()) {
-            return Optional.empty();
-        }
+
         lock.check();
         boolean configured = store.equals(cluster.backupStore());
-        Optional<String> problem =
-                repository
-                        .escrow()
-                        .update(cluster.state(), cluster.spec(), configured, clock.instant());
+        Optional<String> problem = repository.publishSettings(cluster, configured);
         if (problem.isPresent() && configured) {
             Escrow.recordFailure(cluster.state(), problem.get());
         }
@@ -748,6 +750,7 @@ public final class SnapshotBackup {
             SigningKey signer)
             throws IOException, InterruptedException {
         Instant now = clock.instant();
+        FencingToken token = cluster.state().claims().current().token();
 
         lock.check();
         Optional<Unreadable> untrusted =
@@ -766,7 +769,8 @@ public final class SnapshotBackup {
                                                         member.peerUrls()))
                                         .toList(),
                                 caCertificates(),
-                                now),
+                                now,
+                                Optional.of(token)),
                         signer);
         // If the owner of an external cluster replaces it later, the fork point is unknown.
         boolean replaced =

@@ -3,11 +3,13 @@ package dev.quorate.backup.catalog;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.Versioned;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// The content of `cluster.json`: the owner of the repository and the settings needed to re-create
 /// the cluster. It contains certificates and public keys, never private keys.
@@ -16,6 +18,7 @@ import java.util.Map;
 /// @param lineage the lineage that new backups are added to
 /// @param spec the spec as YAML, without hooks
 /// @param caCertificates the `peer` and `client` CA certificates as PEM
+/// @param token has the version of the spec
 @Versioned(format = 1)
 public record ClusterManifest(
         String cluster,
@@ -24,7 +27,8 @@ public record ClusterManifest(
         String spec,
         List<Member> members,
         Map<String, String> caCertificates,
-        Instant updatedAt) {
+        Instant updatedAt,
+        Optional<FencingToken> token) {
 
     public ClusterManifest {
         members = List.copyOf(members);
@@ -47,6 +51,13 @@ public record ClusterManifest(
     public boolean sameContentAs(ClusterManifest other) {
         return other.equals(
                 new ClusterManifest(
-                        cluster, uid, lineage, spec, members, caCertificates, other.updatedAt));
+                        cluster,
+                        uid,
+                        lineage,
+                        spec,
+                        members,
+                        caCertificates,
+                        other.updatedAt,
+                        token));
     }
 }

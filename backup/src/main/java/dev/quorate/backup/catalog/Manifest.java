@@ -9,6 +9,7 @@ import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.io.ContentDigest;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
@@ -36,6 +37,7 @@ import java.util.Optional;
 /// @param verifiedAt when the `checksum` and `structure` checks passed, before publication
 /// @param suspicions signs of data loss in the cluster; a suspect backup never displaces another in
 ///   retention
+/// @param token of the manager that took the backup; empty for a backup of an earlier release
 @Versioned(
         format = 1,
         positive = {"revision", "raw.bytes", "stored.bytes"})
@@ -59,7 +61,8 @@ public record Manifest(
         Instant takenAt,
         Instant verifiedAt,
         List<String> suspicions,
-        Keyspace keyspace) {
+        Keyspace keyspace,
+        Optional<FencingToken> token) {
 
     public Manifest {
         suspicions = List.copyOf(suspicions);

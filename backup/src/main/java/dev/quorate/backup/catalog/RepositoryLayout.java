@@ -29,6 +29,10 @@ public record RepositoryLayout(String cluster) {
         return key("index");
     }
 
+    public ObjectKey claim() {
+        return key("claim.json");
+    }
+
     public ObjectKey escrow() {
         return key("escrow.age");
     }

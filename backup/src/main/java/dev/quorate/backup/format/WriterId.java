@@ -40,7 +40,7 @@ public record WriterId(String id, String host) {
     }
 
     /// Asks the kernel, because the JDK would wait for DNS.
-    private static String hostName() {
+    public static String hostName() {
         try {
             return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).getFirst();
         } catch (IOException _) {

@@ -45,8 +45,13 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -192,9 +197,26 @@ public final class BackupRepository {
         return ownership.trustedManifest(trusted);
     }
 
-    /// Returns the spec YAML as of the last backup, or empty if there is no trusted `cluster.json`.
+    /// Returns the newest spec YAML, or empty if there is no trusted `cluster.json`, or if a backup
+    /// has later settings.
     public Optional<String> spec(VerifyingKey trusted) throws IOException {
-        return ownership.spec(trusted);
+        Optional<ClusterManifest> manifest = clusterManifest(trusted);
+        if (manifest.isEmpty()) {
+            return Optional.empty();
+        }
+        StoreClaims claims = claims(trusted, manifest.get().uid());
+        Optional<FencingToken> newest = claims.newestToken();
+        if (newest.isEmpty()) {
+            return manifest.map(ClusterManifest::spec);
+        }
+        return claims.newestSpec()
+                .filter(stored -> stored.token().settings().equals(newest.get().settings()))
+                .map(StoreClaims.Stored::spec);
+    }
+
+    /// Returns the tokens that the managers of the cluster with this UID have written.
+    public StoreClaims claims(VerifyingKey trusted, String uid) {
+        return new StoreClaims(store, this, trusted, uid);
     }
 
     /// Reports `cluster.json` if it is invalid or not signed by the trusted key.
@@ -222,6 +244,50 @@ public final class BackupRepository {
     ///   [Failure#MISMATCH] if the owner cannot be determined
     public Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
         return ownership.requireOwner(uid, own);
+    }
+
+    /// Uploads the escrow, if the spec has one, and then the token. In this order, the store never
+    /// shows a token that makes its escrow look outdated.
+    ///
+    /// @param configured whether this is the store in the spec
+    /// @return why the stored escrow or token may be outdated
+    public Optional<String> publishSettings(Cluster cluster, boolean configured)
+            throws IOException, InterruptedException {
+        StoredClusterState state = cluster.state();
+        FencingToken token = state.claims().current().token();
+        ClusterSpec spec = cluster.spec();
+        SigningKey key = cluster.pki().signer();
+        Optional<String> problem = Optional.empty();
+        if (!spec.backup().escrow().isEmpty()) {
+            problem = escrow().update(state, spec, configured, cluster.clock().instant());
+        }
+        if (problem.isPresent() && state.claims().casAwaitEscrow(spec)) {
+            return problem;
+        }
+        claims(key.verifyingKey(), cluster.record().uid()).publish(token, spec, key);
+        if (configured && problem.isEmpty()) {
+            state.claims().recordPublished(token);
+        }
+        return problem;
+    }
+
+    /// Compares a cluster's manager with the tokens of `claim.json` and these backups, and with the
+    /// succession records.
+    ///
+    /// @return why this manager may only add objects
+    public Optional<OperatorException> compareManager(Cluster cluster, List<Backup> backups)
+            throws IOException {
+        Optional<FencingToken> newest =
+                claims(cluster.pki().signer().verifyingKey(), cluster.record().uid())
+                        .newestToken(backups);
+        Optional<ClaimConflict> conflict =
+                cluster.state()
+                        .claims()
+                        .compare(newest.map(ObservedToken::inStore).stream().toList());
+        if (conflict.isEmpty() && store instanceof FencedStore fenced) {
+            return fenced.unknownSuccessorError();
+        }
+        return conflict.map(ClaimConflict::error);
     }
 
     /// Returns the encrypted copy of the cluster's state and keys in the same repository.
@@ -597,6 +663,10 @@ public final class BackupRepository {
             SigningKey key,
             SnapshotUploader.Context context)
             throws IOException, InterruptedException {
-        return new SnapshotUploader(store, layout, key).publish(file, draft, context);
+        Optional<FencingToken> token =
+                store instanceof FencedStore fenced
+                        ? Optional.of(fenced.token())
+                        : Optional.empty();
+        return new SnapshotUploader(store, layout, key, token).publish(file, draft, context);
     }
 }

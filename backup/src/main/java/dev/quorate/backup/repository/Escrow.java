@@ -3,6 +3,7 @@ package dev.quorate.backup.repository;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -20,6 +21,8 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.Capability;
@@ -81,7 +84,8 @@ public final class Escrow {
             Instant createdAt,
             Instant writtenAt,
             String sha256,
-            long bytes) {
+            long bytes,
+            Optional<FencingToken> token) {
         public Position {
             sha256 = new Sha256(sha256).hex();
         }
@@ -92,12 +96,8 @@ public final class Escrow {
     /// @param encrypted the SHA-256 of the stored object
     public record Opened(EscrowArchive.Signed signed, String encrypted) {
         /// Records this escrow as the last upload of a recovered state.
-        ///
-        /// @param current whether the state has nothing that this escrow lacks
-        public void recordIn(StoredClusterState state, ClusterSpec spec, boolean current)
-                throws IOException {
-            var content = current ? digest(state, spec) : "";
-            LastUpload.file(state).write(new LastUpload(1, signed.sequence(), content, encrypted));
+        public void recordIn(StoredClusterState state) throws IOException {
+            LastUpload.file(state).write(new LastUpload(1, signed.sequence(), "", encrypted));
         }
     }
 
@@ -152,6 +152,7 @@ public final class Escrow {
     private Optional<String> upload(
             StoredClusterState state, ClusterSpec spec, boolean configured, Instant now)
             throws IOException, InterruptedException {
+        FencingToken token = state.claims().current().token();
         // Taken first, so that a concurrent change causes another upload.
         var content = digest(state, spec);
         var last = LastUpload.read(state);
@@ -172,10 +173,12 @@ public final class Escrow {
         var key = pki.signer();
         var record = state.record();
         var newest = newest(key.verifyingKey(), record.createdAt());
-        if (newest > last.sequence()) {
+        if (newest > last.sequence()
+                && !outranksStored(token, key.verifyingKey(), record.createdAt())) {
             return Optional.of(
-                    "the store has a newer escrow, so another manager is active or this state is an old copy; if this state is the right one, delete %s from the store"
-                            .formatted(layout.escrowSequence()));
+                    "the store has a newer escrow, so a copy of this state is in use, or this state"
+                            + " is an old copy; if this state is the right one, run: "
+                            + Subcommand.CLUSTER_TAKE_OVER.on(state.name()));
         }
         var missing =
                 stored.isEmpty() || !spec.can(Capability.ISSUE_CERTIFICATES)
@@ -205,7 +208,15 @@ public final class Escrow {
         }
         store.put(layout.escrow(), ObjectSource.of(bytes.toByteArray()), PutCondition.ALWAYS);
         var encrypted = sha256(bytes.toByteArray());
-        var position = new Position(1, sequence, record.createdAt(), now, encrypted, bytes.size());
+        var position =
+                new Position(
+                        1,
+                        sequence,
+                        record.createdAt(),
+                        now,
+                        encrypted,
+                        bytes.size(),
+                        Optional.of(token));
         store.put(
                 layout.escrowSequence(),
                 ObjectSource.of(SignedJson.write(position, key)),
@@ -252,9 +263,18 @@ public final class Escrow {
         }
     }
 
-    /// Returns whether the store has an escrow that this state has not uploaded.
-    public boolean isNewerThan(StoredClusterState state, VerifyingKey key) throws IOException {
-        return newest(key, state.record().createdAt()) > LastUpload.read(state).sequence();
+    /// Returns whether a takeover or a change of settings has followed the stored escrow.
+    private boolean outranksStored(FencingToken own, VerifyingKey key, Instant createdAt)
+            throws IOException {
+        Position position =
+                SignedJson.readTrusted(store, layout.escrowSequence(), key).as(Position.class);
+        if (!position.createdAt().equals(createdAt)) {
+            return false;
+        }
+        if (position.token().isEmpty()) {
+            return own.claim().replaces(Claim.FIRST);
+        }
+        return FencingToken.ORDER.compare(own, position.token().get()) > 0;
     }
 
     public boolean exists() throws IOException {

@@ -8,8 +8,13 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.json.JsonFormat;
+import dev.quorate.manager.json.JsonRecord;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -73,7 +78,9 @@ public final class EscrowArchive {
     static EscrowArchive of(StoredClusterState state) throws IOException {
         var archive = new EscrowArchive();
         archive.add(StoredClusterState.MANAGER, state.manager());
-        state.store().read(state.key(RECORD)).ifPresent(record -> archive.add(RECORD, record));
+        for (String name : List.of(RECORD, ClaimState.FILE)) {
+            state.store().read(state.key(name)).ifPresent(content -> archive.add(name, content));
+        }
         for (var tree : TREES) {
             var root = state.store().files(state.key(tree));
             if (Files.exists(root)) {
@@ -108,6 +115,17 @@ public final class EscrowArchive {
     public String text(String name) {
         var entry = entries.get(name);
         return entry == null ? "" : new String(entry.content(), StandardCharsets.UTF_8);
+    }
+
+    public ClusterRecord record() {
+        return JsonFormat.mapper().readValue(text(RECORD), ClusterRecord.class);
+    }
+
+    public ClaimRecord claim() {
+        String json = text(ClaimState.FILE);
+        return json.isEmpty()
+                ? ClaimRecord.NONE
+                : JsonFormat.mapper().readValue(json, ClaimRecord.class);
     }
 
     String digest() {
@@ -208,6 +226,11 @@ public final class EscrowArchive {
             var root = state.store().files(state.key(tree));
             state.store().changeFiles(state.key(tree), () -> write(tree, root));
         }
+        state.store()
+                .write(
+                        state.key(ClaimState.FILE),
+                        JsonRecord.json(claim()),
+                        StateStore.Durability.SYNC);
         beforeRecord.run();
         for (var name : List.of(StoredClusterState.MANAGER, RECORD)) {
             var content = text(name).getBytes(StandardCharsets.UTF_8);

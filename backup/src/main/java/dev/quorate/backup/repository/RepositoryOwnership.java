@@ -76,10 +76,6 @@ record RepositoryOwnership(
                 .map(members -> members.getFirst().id());
     }
 
-    Optional<String> spec(VerifyingKey trusted) throws IOException {
-        return trustedManifest(trusted).map(ClusterManifest::spec);
-    }
-
     /// The result of one read of `cluster.json`. Both are empty if it is missing.
     ///
     /// @param own the document, if the trusted key has signed it
@@ -123,6 +119,9 @@ record RepositoryOwnership(
             claim = checkedClaim(clusterManifest.uid(), key.verifyingKey());
         }
         if (claim.own().filter(stored -> stored.sameContentAs(clusterManifest)).isEmpty()) {
+            if (!FencedStore.mayOverwrite(store)) {
+                return Optional.empty();
+            }
             store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
         }
         return claim.untrusted();
@@ -135,7 +134,7 @@ record RepositoryOwnership(
     /// Anyone with write access can replace `cluster.json`, so an untrusted one decides ownership
     /// only if no backup is signed by this cluster. Without `cluster.json`, the backups decide.
     private Claim checkedClaim(String uid, VerifyingKey own) throws IOException {
-        new Successions(store, layout).requireCurrent(own);
+
         Claim claim;
         try {
             claim = readClaim(own);

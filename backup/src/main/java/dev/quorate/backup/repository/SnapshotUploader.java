@@ -25,6 +25,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
+import dev.quorate.manager.host.fence.FencingToken;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,8 +43,14 @@ public final class SnapshotUploader {
     private final BackupStore store;
     private final RepositoryLayout layout;
     private final SigningKey key;
+    private final Optional<FencingToken> token;
 
-    SnapshotUploader(BackupStore store, RepositoryLayout layout, SigningKey key) {
+    SnapshotUploader(
+            BackupStore store,
+            RepositoryLayout layout,
+            SigningKey key,
+            Optional<FencingToken> token) {
+        this.token = token;
         this.store = store;
         this.layout = layout;
         this.key = key;
@@ -198,7 +205,8 @@ public final class SnapshotUploader {
                 draft.takenAt(),
                 now,
                 checked.suspicions(),
-                new Manifest.Keyspace(digest, checked.disputed(), WriterId.ofThisProcess()));
+                new Manifest.Keyspace(digest, checked.disputed(), WriterId.ofThisProcess()),
+                token);
     }
 
     private OperatorException alreadyExists(ObjectKey object) {

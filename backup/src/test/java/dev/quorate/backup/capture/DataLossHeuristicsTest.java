@@ -73,7 +73,8 @@ public class DataLossHeuristicsTest {
                 figures.takenAt(),
                 suspicions,
                 new Manifest.Keyspace(
-                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
+                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                Optional.empty());
     }
 
     @ParameterizedTest

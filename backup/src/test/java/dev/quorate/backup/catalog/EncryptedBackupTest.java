@@ -192,7 +192,8 @@ class EncryptedBackupTest {
                         manifest.verifiedAt(),
                         manifest.suspicions(),
                         new Manifest.Keyspace(
-                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                        Optional.empty());
         var opened = backups.withIdentities(identity(RIGHT));
 
         assertThatThrownBy(() -> opened.requireDecryptable(swapped))

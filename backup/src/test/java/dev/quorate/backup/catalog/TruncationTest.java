@@ -35,6 +35,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Optional;
 
 /// Tests that a stored snapshot that is cut at any offset is reported as truncated. [SegmentTest]
 /// and [LocalSegmentTest] test the same for segments.
@@ -207,7 +208,8 @@ class TruncationTest {
                         of.verifiedAt(),
                         of.suspicions(),
                         new Manifest.Keyspace(
-                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                        Optional.empty());
         replace(data(of, "manifest.json"), SignedJson.write(changed, key));
         return changed;
     }

@@ -187,7 +187,8 @@ class RepositoryCopyTest {
                         spec,
                         List.of(),
                         Map.of(),
-                        NOON.plusSeconds(second));
+                        NOON.plusSeconds(second),
+                        Optional.empty());
         plant(LAYOUT.clusterManifest(), SignedJson.write(manifest, source.key));
     }
 

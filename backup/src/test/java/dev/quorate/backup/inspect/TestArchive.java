@@ -181,7 +181,8 @@ final class TestArchive {
                         takenAt,
                         List.of(),
                         new Manifest.Keyspace(
-                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1"))),
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                        Optional.empty()),
                 new SignatureStatus.Signed(KEY.verifyingKey()),
                 Optional.empty(),
                 false);

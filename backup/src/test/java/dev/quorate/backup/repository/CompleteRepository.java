@@ -220,7 +220,14 @@ final class CompleteRepository {
         var replaced =
                 repository.claim(
                         new ClusterManifest(
-                                CLUSTER, "uid-1", LINEAGE, SPEC, List.of(), Map.of(), NOON),
+                                CLUSTER,
+                                "uid-1",
+                                LINEAGE,
+                                SPEC,
+                                List.of(),
+                                Map.of(),
+                                NOON,
+                                Optional.empty()),
                         key);
         repository.openLineage(
                 new LineageManifest(LINEAGE, "prod-1", LINEAGE.clusterId(), Optional.empty(), NOON),

@@ -276,7 +276,7 @@ class EscrowTest {
         var state = ManagerState.open(root.resolve("next")).newCluster("prod");
         var opened = open();
         opened.signed().archive().install(state, () -> {});
-        opened.recordIn(state, spec, true);
+        opened.recordIn(state);
         return state;
     }
 

@@ -24,6 +24,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.zip.GZIPInputStream;
 
 /// Publishes snapshots from real etcd members the same way that a backup does.
@@ -92,6 +93,7 @@ public final class GoldenBackup {
                                 MemberId.parse("8e9e05c52164694d"),
                                 List.of("https://127.0.0.1:2380"))),
                 Map.of("peer", "PEM"),
-                NOON);
+                NOON,
+                Optional.empty());
     }
 }

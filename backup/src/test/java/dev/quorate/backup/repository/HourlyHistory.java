@@ -216,7 +216,8 @@ public final class HourlyHistory {
                                         segmentEncryption.enabled(),
                                         key),
                                 false,
-                                new WriterId("0a0b0c0d", "ops1")));
+                                new WriterId("0a0b0c0d", "ops1")),
+                        Optional.empty());
         var verification =
                 new VerificationRecord(
                         manifest.id(),

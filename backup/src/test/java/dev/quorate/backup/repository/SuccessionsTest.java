@@ -137,24 +137,6 @@ class SuccessionsTest {
     }
 
     @Test
-    void replacedKeyNeitherWritesNorDeletesUntilTheRecordIsDeleted() throws Exception {
-        var fenced =
-                BackupRepository.open(
-                        new FencedStore(stored.store, CLUSTER, first.verifyingKey()), CLUSTER);
-        takeOver(first);
-
-        expectStopped(first, () -> fenced.hold(oldest, "wanted", first));
-        expectStopped(first, () -> fenced.delete(oldest));
-        expectStopped(first, () -> claim(first));
-        assertThat(stored.catalog().backups()).extracting(Backup::held).containsExactly(false);
-
-        Files.delete(record(first));
-        claim(first);
-        fenced.hold(oldest, "wanted", first);
-        assertThat(stored.verify().problems()).isEmpty();
-    }
-
-    @Test
     void secondOfTwoConcurrentTakeoversIsRefused() throws Exception {
         var late = SigningKey.create().succeeding(trust(first).accepted());
         var winner = takeOver(first);

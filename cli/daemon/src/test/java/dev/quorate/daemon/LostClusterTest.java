@@ -213,7 +213,8 @@ class LostClusterTest {
                         "",
                         List.of(),
                         Map.of(),
-                        Instant.EPOCH);
+                        Instant.EPOCH,
+                        Optional.empty());
         try (var opened = ClusterStore.open(Stores::open, cluster)) {
             opened.repository().claim(manifest, cluster.pki().signer());
         }

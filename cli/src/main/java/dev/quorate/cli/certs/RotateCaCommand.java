@@ -8,7 +8,9 @@ import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.CommandGroup;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.Capability;
 
@@ -34,6 +36,7 @@ public final class RotateCaCommand extends CommandGroup {
     /// Plans one of the commands and runs it.
     abstract static class Stage extends ChangeCommand {
         @Mixin private ClusterOption option;
+        @Mixin private OverrideOptions override;
 
         abstract Phase first();
 
@@ -45,7 +48,14 @@ public final class RotateCaCommand extends CommandGroup {
             try (var cluster =
                     clusters().openFor(option.required(), Capability.ISSUE_CERTIFICATES)) {
                 awaitReady(cluster);
-                var plan = services().caRotation().plan(cluster, first());
+                var plan =
+                        services()
+                                .caRotation()
+                                .plan(
+                                        cluster,
+                                        first(),
+                                        override.reasonFor(
+                                                ManagerFence.ESCROW_OVERRIDE, spec.commandLine()));
                 if (!plan.brokenClients().isEmpty()) {
                     warn(
                             "these client certificates will stop working: "

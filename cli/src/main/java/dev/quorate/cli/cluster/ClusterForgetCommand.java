@@ -3,22 +3,28 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Subcommand;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.HostSpec;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
+import java.nio.file.Path;
 
 /// Implements `quorate cluster forget`.
 @Command(
         name = "forget",
         description = {
-            "Stop backing up an adopted cluster",
+            "Stop backing up an adopted cluster, or retire a replaced manager",
             "The cluster and its backups are not changed, and the backups can still be restored."
                 + " Retention no longer deletes any. Adopting the cluster again under the same name"
-                + " continues them."
+                + " continues them.",
+            "A managed cluster can be forgotten only after another manager has taken it over. Its"
+                    + " state is then moved out of use."
         },
         footer = {"  quorate cluster forget -c prod", "  quorate cluster forget -c prod --yes"})
 public final class ClusterForgetCommand extends ChangeCommand {
@@ -29,6 +35,9 @@ public final class ClusterForgetCommand extends ChangeCommand {
         var terminal = terminal();
         var service = services().adoption();
         try (var cluster = clusters().open(option.required())) {
+            if (services().takeover().mayRetire(cluster)) {
+                return retire(cluster);
+            }
             var active = service.isProtected(cluster);
             if (change.dryRun) {
                 terminal.print(
@@ -56,6 +65,35 @@ public final class ClusterForgetCommand extends ChangeCommand {
                                                     : " is already forgotten")));
             terminal.next(Subcommand.BACKUP_LIST.on(cluster.name()));
         }
+        return ExitCode.DONE;
+    }
+
+    private int retire(Cluster cluster) throws IOException {
+        Terminal terminal = terminal();
+        if (cluster.spec().hosts().stream().anyMatch(HostSpec::local)) {
+            terminal.warning(
+                    "members on this machine may read their certificates from this state; restart"
+                            + " them with the new manager first");
+        }
+        if (change.dryRun) {
+            terminal.print(
+                    new Outcome(cluster.name(), false),
+                    output.format,
+                    _ -> terminal.data("Would retire this manager. Nothing was changed."));
+            return ExitCode.DONE;
+        }
+        terminal.confirm(change, "Retire this manager of cluster \"%s\"".formatted(cluster.name()));
+        Path retired = services().takeover().retire(cluster);
+        terminal.print(
+                new Outcome(cluster.name(), true),
+                output.format,
+                _ ->
+                        terminal.data(
+                                subject(cluster)
+                                        + " forgotten; its members and backups are unchanged"));
+        terminal.remark(
+                "%s still has private keys; delete it before you give up this machine"
+                        .formatted(retired));
         return ExitCode.DONE;
     }
 }

@@ -18,9 +18,11 @@ public final class OverrideOptions {
             paramLabel = "CHECK",
             description =
                     "Override a safety check. For stop, restart and upgrade, quorum-margin allows"
-                            + " the cluster to lose quorum. For destroy and in-place restores,"
-                            + " unreachable-hosts leaves lost hosts as they are. For restore keys,"
-                            + " kubernetes-keys writes the keys of Kubernetes objects.")
+                        + " the cluster to lose quorum. For destroy and in-place restores,"
+                        + " unreachable-hosts leaves lost hosts as they are. For restore keys,"
+                        + " kubernetes-keys writes the keys of Kubernetes objects. For rotate-ca,"
+                        + " outdated-escrow continues without the store. For take-over and"
+                        + " recover-manager, newer-settings goes back to older settings.")
     private @Nullable String check;
 
     @Option(

@@ -2,14 +2,18 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
 import dev.quorate.app.recovery.ManagerRecovery;
+import dev.quorate.app.recovery.TakeoverPlan;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
+import dev.quorate.cli.cluster.ClusterTakeOverCommand;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.OutputOptions;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
-import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
 import org.jspecify.annotations.Nullable;
@@ -28,9 +32,12 @@ import java.util.List;
         description = {
             "Recover Quorate's state on a new machine from the escrow",
             "Needs --store, the --identity of an escrow recipient, and the signing key's"
-                    + " fingerprint in --trust. Checks the escrow's signature, writes the spec, the"
-                    + " CAs and the keys, and shows the status. No member is changed, and existing"
-                    + " state is never replaced.",
+                + " fingerprint in --trust. Checks the escrow's signature, writes the spec, the CAs"
+                + " and the keys, claims the hosts and the store, and shows the status. Any other"
+                + " manager can then no longer change the cluster. Existing state is replaced only"
+                + " if it is outdated.",
+            "An escrow that is older than the hosts or the backups needs --override"
+                    + " newer-settings.",
             "Exits with 0 even if the cluster is down, and with 3 if one of several trusted"
                     + " clusters has an unusable escrow."
         },
@@ -45,14 +52,18 @@ public final class DrRecoverManagerCommand extends BaseCommand {
             description = "Cluster name (default: every cluster whose signer matches a --trust).")
     private @Nullable String name;
 
-    @Option(names = "--dry-run", description = "Check the escrows without changing anything.")
-    private boolean dryRun;
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description = "Cluster name, to confirm --override.")
+    private @Nullable String confirm;
 
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
     @Mixin private TrustOption trust;
     @Mixin private OutputOptions output;
-    @Mixin YesOption yes;
+    @Mixin private ChangeOptions change;
+    @Mixin private OverrideOptions override;
 
     private record Result(
             boolean dryRun,
@@ -70,22 +81,57 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                 services()
                         .managerRecovery(
                                 address.get(), identity.identities(), trust.fingerprints());
-        var plan = service.plan(name);
+        var plan =
+                service.plan(name, override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine()));
         for (var skipped : plan.skipped()) {
             terminal.note(
                     "Skipped cluster \"%s\": %s".formatted(skipped.name(), skipped.problem()));
             terminal.next(skipped.remedy());
         }
+        plan.clusters()
+                .forEach(candidate ->
+                        ClusterTakeOverCommand.printPlan(terminal, candidate.takeover()));
+        if (!change.dryRun) {
+            confirm(plan);
+        }
         var recovered = new ArrayList<ManagerRecovery.Recovered>();
         for (var candidate : plan.clusters()) {
-            recovered.add(dryRun ? service.dryRun(candidate) : service.apply(candidate, terminal));
+            recovered.add(
+                    change.dryRun
+                            ? service.dryRun(candidate)
+                            : service.apply(
+                                    candidate,
+                                    terminal.arguments(),
+                                    change.timeouts(),
+                                    caller(),
+                                    terminal));
         }
         terminal.print(
-                new Result(dryRun, recovered, plan.skipped()),
+                new Result(change.dryRun, recovered, plan.skipped()),
                 output.format,
                 _ -> recovered.forEach(this::print));
         var failed = plan.skipped().stream().anyMatch(ManagerRecovery.Skipped::failed);
         return failed ? ExitCode.WARNINGS : ExitCode.DONE;
+    }
+
+    private void confirm(ManagerRecovery.Plan plan) throws IOException {
+        for (ManagerRecovery.Candidate candidate : plan.clusters()) {
+            TakeoverPlan takeover = candidate.takeover();
+            if (takeover.abandoned().isPresent() || confirm != null) {
+                terminal()
+                        .confirmByName(
+                                change,
+                                confirm,
+                                takeover.cluster(),
+                                ClusterTakeOverCommand.consequence(takeover));
+            } else {
+                terminal()
+                        .confirm(
+                                change,
+                                "Take over cluster \"%s\" from any other manager"
+                                        .formatted(takeover.cluster()));
+            }
+        }
     }
 
     /// The service updates the escrow itself, before it reads the status.
@@ -99,7 +145,7 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         terminal.data(
                 "%s cluster \"%s\" from the escrow of %s"
                         .formatted(
-                                dryRun ? "Would recover" : "Recovered",
+                                change.dryRun ? "Would recover" : "Recovered",
                                 cluster.name(),
                                 Text.time(cluster.escrowWrittenAt())));
         if (!cluster.changes().isEmpty()) {
@@ -112,6 +158,9 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                                     change.field(), change.before(), change.after(), false));
         }
         cluster.warnings().forEach(warning -> terminal.warning(Text.printable(warning)));
+        if (!change.dryRun) {
+            terminal.next(ClusterTakeOverCommand.afterNewCas(cluster.takeover()));
+        }
         cluster.status()
                 .ifPresent(status -> {
                     terminal.data("");

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// The demo deletes only its own objects from a user's store.
 class DemoStoreTest {
@@ -54,7 +55,8 @@ class DemoStoreTest {
                                     "",
                                     List.of(),
                                     Map.of(),
-                                    Instant.now()),
+                                    Instant.now(),
+                                    Optional.empty()),
                             SigningKey.create());
         }
     }

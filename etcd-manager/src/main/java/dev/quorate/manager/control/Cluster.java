@@ -7,6 +7,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.OperationListener;
@@ -15,6 +17,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.host.Hosts;
+import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExpectedOwner;
@@ -60,6 +63,7 @@ public final class Cluster implements AutoCloseable {
     private final ClusterPki pki;
     private final Etcd etcd;
     private final Hosts hosts;
+    private final SshHost.Owner hostOwner;
     private final Clock clock;
     private final ClusterContext context;
     private volatile ClusterObserver observer;
@@ -93,16 +97,17 @@ public final class Cluster implements AutoCloseable {
         }
         this.credentials = external.map(ClientCredentials::of).orElseGet(() -> tls(pki));
         this.etcd = connector.etcd().connect(credentials);
-        this.hosts =
-                connector
-                        .hosts()
-                        .connect(
-                                new SshHost.Owner(
-                                        managerState.root(),
-                                        state.name(),
-                                        record.uid(),
-                                        pki::member,
-                                        clock));
+        this.hostOwner =
+                new SshHost.Owner(
+                        managerState.root(),
+                        state.name(),
+                        record.uid(),
+                        pki::member,
+                        state.claims(),
+                        clock);
+        this.hosts = connector.hosts().connect(hostOwner);
+        var fence =
+                new ManagerFence(state.claims(), hosts, () -> connector.publisher().publish(this));
 
         this.context =
                 new ClusterContext(
@@ -113,6 +118,11 @@ public final class Cluster implements AutoCloseable {
                                 var spec = readSpec(managerState, state, adopted);
                                 state.refreshFiles(spec);
                                 return spec;
+                            }
+
+                            @Override
+                            public Optional<ManagerFence> fence() {
+                                return Optional.of(fence);
                             }
 
                             @Override
@@ -246,6 +256,16 @@ public final class Cluster implements AutoCloseable {
         return hosts;
     }
 
+    /// Opens a kubeadm or systemd node of an adopted cluster, without contacting it.
+    public ExternalNode node(HostSpec host) {
+        return new ExternalNode(host, hostOwner, external.orElseThrow().systemdUnit());
+    }
+
+    /// Returns the access to the tokens on the hosts of a spec of this cluster.
+    public HostClaims hostClaims(ClusterSpec spec) {
+        return new HostClaims(spec, spec.accessibleHosts(), hostOwner, hosts, connector.fanOut());
+    }
+
     public ClusterRecord record() throws IOException {
         return context.record();
     }
@@ -350,7 +370,23 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// @param lockTimeout how long to wait for another command
+    /// @throws OperatorException if a replaced or outdated manager asks for [Role#OPERATION]
     public HeldLock lock(Role role, String what, String person, Duration lockTimeout)
+            throws IOException {
+        if (role == Role.OPERATION) {
+            state.claims().requireCurrent();
+        }
+        return take(role, what, person, lockTimeout);
+    }
+
+    /// Takes the [Role#OPERATION] lock in order to take over or to retire, which any manager may
+    /// do.
+    public HeldLock lockForHandover(String what, String person, Duration lockTimeout)
+            throws IOException {
+        return take(Role.OPERATION, what, person, lockTimeout);
+    }
+
+    private HeldLock take(Role role, String what, String person, Duration lockTimeout)
             throws IOException {
         try {
             return state.locks().claim(role, what, person, lockTimeout);

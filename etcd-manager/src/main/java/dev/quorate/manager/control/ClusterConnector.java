@@ -14,11 +14,28 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Optional;
 
 /// Opens clusters. Every connection of a [Cluster] to its members and hosts comes from here, so a
 /// simulation replaces them all in one place.
-public record ClusterConnector(EtcdPort etcd, HostsPort hosts, FanOut fanOut, Clock clock) {
+public record ClusterConnector(
+        EtcdPort etcd, HostsPort hosts, FanOut fanOut, Clock clock, Publisher publisher) {
     private static final int PROBES_MAX = 64;
+
+    /// Creates a connector for clusters that have no backup store.
+    public ClusterConnector(EtcdPort etcd, HostsPort hosts, FanOut fanOut, Clock clock) {
+        this(etcd, hosts, fanOut, clock, _ -> Optional.of("no backup store is connected"));
+    }
+
+    /// Uploads a cluster's escrow and token within a bounded time.
+    public interface Publisher {
+        /// Returns the problem if that fails.
+        Optional<String> publish(Cluster cluster) throws IOException, InterruptedException;
+    }
+
+    public ClusterConnector withPublisher(Publisher other) {
+        return new ClusterConnector(etcd, hosts, fanOut, clock, other);
+    }
 
     /// Creates an etcd client without contacting any member.
     public interface EtcdPort {
@@ -36,7 +53,12 @@ public record ClusterConnector(EtcdPort etcd, HostsPort hosts, FanOut fanOut, Cl
                 credentials -> new GrpcEtcd(credentials),
                 owner ->
                         new RoutedHosts(
-                                new LocalHost(owner.stateRoot(), clock), new SshHost(owner)),
+                                new LocalHost(
+                                        owner.stateRoot(),
+                                        clock,
+                                        owner.clusterUid(),
+                                        owner.claimant()),
+                                new SshHost(owner)),
                 FanOut.threads(PROBES_MAX),
                 Clock.of(clock));
     }

@@ -9,6 +9,7 @@ import dev.quorate.Text;
 import dev.quorate.manager.apply.DatabaseMaintainer;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.IdentityTemplate;
+import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
 import dev.quorate.manager.apply.MemberVersions;
@@ -71,6 +72,11 @@ public record ClusterContext(
 
         /// Returns this manager's ID as it appears in identity records.
         String managerUid() throws IOException;
+
+        /// Returns empty if no other manager can exist.
+        default Optional<ManagerFence> fence() {
+            return Optional.empty();
+        }
 
         /// Returns the spec's hook, or empty if it has none.
         default Optional<EndpointsHook> hook(ClusterSpec spec) {
@@ -346,6 +352,7 @@ public record ClusterContext(
                         views,
                         executor,
                         Optional.empty(),
+                        subject.fence(),
                         RunControl.of(lock),
                         steady,
                         listener)
@@ -427,6 +434,7 @@ public record ClusterContext(
                         restoredData,
                         clock),
                 subject.hook(spec),
+                subject.fence(),
                 turn,
                 steady,
                 listener);

@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
+import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.control.OperationRunner.HistorySupplier;
 import dev.quorate.manager.control.OperationRunner.Outcome;
@@ -176,9 +177,24 @@ public final class ClusterReconciler implements ClusterMonitor {
         if (watch.stopping() || ManagedDriver.catchUp(cluster, spec, view)) {
             return Duration.ZERO;
         }
+        Optional<ManagerFence> fence = cluster.subject().fence();
+        if (fence.isPresent()) {
+            Optional<Refuse> deposed = fence.get().refusal(view);
+            if (deposed.isPresent()) {
+                events.outstanding(List.of(), clock.instant());
+                record(deposed.get());
+                return pollInterval.untilNext(true, watch.clusters());
+            }
+            if (interrupted.holder().isEmpty()) {
+                var _ = fence.get().claimLaggingHosts(spec, view);
+            }
+        }
         readJournal();
         var result = decide(spec, view);
-        var decision = result.next();
+        Decision decision =
+                fence.isPresent()
+                        ? ManagerFence.confirmedByMajority(result.next(), spec, view)
+                        : result.next();
         var healthy = decision instanceof Converged;
         degradedSince = healthy ? null : orNow(degradedSince);
         var resumed =

@@ -388,6 +388,7 @@ public final class ClusterRegistry {
             }
             state.write(spec);
             if (before.isEmpty()) {
+                state.claims().inheritNextToken();
                 // Changing this derivation would separate existing clusters from their backups.
                 var seed = "%s/%s".formatted(stored.fingerprint(), name);
                 var uid = UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8));

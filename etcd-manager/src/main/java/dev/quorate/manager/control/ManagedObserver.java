@@ -10,6 +10,7 @@ import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.PlanPreview;
+import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -19,6 +20,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /// Observes a cluster through its hosts and its members.
 record ManagedObserver(ClusterContext context, StoredClusterState state)
@@ -29,6 +31,8 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
             throws IOException, InterruptedException {
         ManagedSpec managed = spec.requireManaged();
         ClusterView view = context.observe(managed, deadline, retry, purpose);
+        // Every observation keeps what the hosts say about this manager.
+        var _ = state.claims().compare(view);
         if (state.writable() && ManagedDriver.catchUp(context, managed, view)) {
             return context.observe(managed, deadline, retry, purpose);
         }
@@ -72,6 +76,10 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
                         observer.observe(wanted, context.owner(), ProbeTimeout.NORMAL));
         if (state.writable() && ManagedDriver.catchUp(context, wanted, view)) {
             return preview(intent, wanted, pki);
+        }
+        Optional<Decision.Refuse> deposed = context.subject().fence().orElseThrow().refusal(view);
+        if (deposed.isPresent()) {
+            return new PlanPreview(List.of(), deposed.get());
         }
         var preview = PlanPreview.of(wanted, view, history(intent, seen, now), now);
         var steps =

@@ -7,6 +7,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.StepOutcome;
 import dev.quorate.manager.apply.StepOutcome.Applied;
@@ -61,6 +62,7 @@ final class OperationRunner {
     private final ViewSupplier views;
     private final StepRunner executor;
     private final Optional<EndpointsHook> hook;
+    private final Optional<ManagerFence> fence;
     private final RunControl turn;
     private final Clock clock;
     private final OperationListener listener;
@@ -134,6 +136,7 @@ final class OperationRunner {
             ViewSupplier views,
             StepRunner executor,
             Optional<EndpointsHook> hook,
+            Optional<ManagerFence> fence,
             RunControl turn,
             Clock clock,
             OperationListener listener) {
@@ -141,6 +144,7 @@ final class OperationRunner {
         this.views = views;
         this.executor = executor;
         this.hook = hook;
+        this.fence = fence;
         this.turn = turn;
         this.clock = clock;
         this.listener = listener;
@@ -187,15 +191,18 @@ final class OperationRunner {
             var now = clock.instant();
             var history = recall.with(journal.written(), now);
             var decision = new Planner().decide(spec, view, history, now);
-            if (hook.isPresent()) {
+            Intent intent = history.open().orElseThrow().intent();
+            if (fence.isPresent()) {
+                Optional<Decision> admitted =
+                        fence.get().admit(decision, spec, view, intent, turn.unattended());
+                if (admitted.isEmpty()) {
+                    continue;
+                }
+                decision = admitted.get();
+            }
+            if (hook.isPresent() && !deposed(view)) {
                 turn.check();
-                var allowed =
-                        hook.get()
-                                .before(
-                                        decision,
-                                        view,
-                                        history.open().orElseThrow().intent(),
-                                        listener);
+                var allowed = hook.get().before(decision, view, intent, listener);
                 if (allowed.isEmpty()) {
                     continue;
                 }
@@ -248,6 +255,10 @@ final class OperationRunner {
             }
         }
         return new Outcome(Optional.empty(), steps, begun);
+    }
+
+    private boolean deposed(ClusterView view) throws IOException {
+        return fence.isPresent() && fence.get().refusal(view).isPresent();
     }
 
     private boolean applied(

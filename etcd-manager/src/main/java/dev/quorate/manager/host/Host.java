@@ -31,6 +31,13 @@ public interface Host {
         return this;
     }
 
+    /// Records the manager's token on the host, and changes nothing else. Every other change does
+    /// this first.
+    ///
+    /// @throws dev.quorate.OperatorException if the host has a later claim, or settings that the
+    ///   manager lacks
+    default void claim(HostSpec host) throws IOException {}
+
     /// @throws java.net.ConnectException if the host is unreachable. Any other exception means that
     ///   the host is up but cannot be read, which must not be treated as a lost host
     HostFacts inspect(HostSpec host) throws IOException;

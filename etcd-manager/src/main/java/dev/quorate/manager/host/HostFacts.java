@@ -1,5 +1,6 @@
 package dev.quorate.manager.host;
 
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Instant;
@@ -26,6 +27,7 @@ import java.util.regex.Pattern;
 /// @param readOnly whether missing permissions, a full disk or a disk error prevent quarantining
 ///   the data; set only if there is a record and no process
 /// @param unit empty if no service manager runs the member
+/// @param token of the last manager that has changed or claimed the host
 public record HostFacts(
         MemberRecord record,
         MemberProcess process,
@@ -37,7 +39,8 @@ public record HostFacts(
         Optional<Writer> writer,
         String otherVolume,
         boolean readOnly,
-        Optional<Unit> unit) {
+        Optional<Unit> unit,
+        Optional<FencingToken> token) {
     private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0a-\\x1f\\x7f-\\x9f]");
 
     /// The length of `logTail`.
@@ -92,6 +95,7 @@ public record HostFacts(
                 writer,
                 otherVolume,
                 readOnly,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -117,6 +121,22 @@ public record HostFacts(
                 Optional.empty(),
                 "",
                 false);
+    }
+
+    public HostFacts withToken(Optional<FencingToken> recorded) {
+        return new HostFacts(
+                record,
+                process,
+                data,
+                freeBytes,
+                logTail,
+                failure,
+                logEnd,
+                writer,
+                otherVolume,
+                readOnly,
+                unit,
+                recorded);
     }
 
     /// Returns the identity if the record exists and is readable.

@@ -23,6 +23,11 @@ public record RoutedHosts(Hosts local, Hosts servers) implements Hosts {
     }
 
     @Override
+    public void claim(HostSpec host) throws IOException {
+        of(host).claim(host);
+    }
+
+    @Override
     public HostFacts inspect(HostSpec host) throws IOException {
         return of(host).inspect(host);
     }

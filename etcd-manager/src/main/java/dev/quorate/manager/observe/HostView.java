@@ -1,6 +1,7 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.Remedy;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
@@ -62,13 +63,15 @@ public record HostView(
     /// @param readOnly whether a stopped member's directory is read-only
     /// @param restarts the automatic restarts by systemd that this process has observed in the last
     ///   minutes
+    /// @param token of the last manager that has changed or claimed the host
     public record Diagnostics(
             OptionalLong logEnd,
             String otherVolume,
             List<String> drift,
             OptionalLong freeBytes,
             boolean readOnly,
-            int restarts) {
+            int restarts,
+            Optional<FencingToken> token) {
         public static final Diagnostics NONE = new Diagnostics(OptionalLong.empty(), "", List.of());
 
         public Diagnostics(OptionalLong logEnd, String otherVolume, List<String> drift) {
@@ -81,7 +84,7 @@ public record HostView(
                 List<String> drift,
                 OptionalLong freeBytes,
                 boolean readOnly) {
-            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0);
+            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0, Optional.empty());
         }
 
         public Diagnostics {

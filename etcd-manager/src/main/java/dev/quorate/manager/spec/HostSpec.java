@@ -85,6 +85,19 @@ public record HostSpec(
                 && dataDir.equals(other.dataDir);
     }
 
+    /// Returns this server with another file of trusted host keys.
+    public HostSpec withKnownHosts(Path file) {
+        Optional<SshTarget> login =
+                ssh.map(to ->
+                        new SshTarget(
+                                to.host(),
+                                to.port(),
+                                to.user(),
+                                to.identityFile(),
+                                Optional.of(file)));
+        return new HostSpec(name, address, zone, login, clientPort, peerPort, dataDir, draining);
+    }
+
     /// Returns a copy that takes no new member, and whose member is to be moved.
     public HostSpec asDraining() {
         return new HostSpec(name, address, zone, ssh, clientPort, peerPort, dataDir, true);

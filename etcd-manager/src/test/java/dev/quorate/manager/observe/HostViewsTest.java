@@ -26,6 +26,7 @@ class HostViewsTest {
                 Optional.empty(),
                 "",
                 false,
+                Optional.empty(),
                 Optional.empty());
     }
 

@@ -7,6 +7,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -35,6 +36,10 @@ final class Machine {
     private final List<Quarantined> quarantined = new ArrayList<>();
     private @Nullable IdentityRecord record;
     private @Nullable DataDir data;
+
+    /// What the last manager has recorded.
+    Optional<FencingToken> token = Optional.empty();
+
     private @Nullable DataDir unmounted;
     private boolean joinedOnVolume;
     private @Nullable DataDir copy;
@@ -155,22 +160,26 @@ final class Machine {
         var visible = Optional.ofNullable(data).filter(_ -> world.now() >= dataVisibleAt);
         var young = process == null || world.now() < startedAt + STARTUP_PERIOD;
         return new HostFacts(
-                record == null ? new MemberRecord.Absent() : new MemberRecord.Present(record),
-                process == null
-                        ? new MemberProcess.None()
-                        : new MemberProcess.Running(pid, processStartedAt, commandLine),
-                visible.isEmpty() ? HostFacts.Data.NONE : HostFacts.Data.PRESENT,
-                fullDisks > 0 ? 0 : 1L << 40,
-                List.of(),
-                process == null ? failure : MemberFailure.NONE,
-                visible.isPresent() && young
-                        ? OptionalLong.of(visible.get().lastIndex())
-                        : OptionalLong.empty(),
-                visible.map(there -> new Writer(new MemberId(there.memberId()), there.clusterId())),
-                onAnotherVolume()
-                        ? "the data was on a different device when the member joined"
-                        : "",
-                false);
+                        record == null
+                                ? new MemberRecord.Absent()
+                                : new MemberRecord.Present(record),
+                        process == null
+                                ? new MemberProcess.None()
+                                : new MemberProcess.Running(pid, processStartedAt, commandLine),
+                        visible.isEmpty() ? HostFacts.Data.NONE : HostFacts.Data.PRESENT,
+                        fullDisks > 0 ? 0 : 1L << 40,
+                        List.of(),
+                        process == null ? failure : MemberFailure.NONE,
+                        visible.isPresent() && young
+                                ? OptionalLong.of(visible.get().lastIndex())
+                                : OptionalLong.empty(),
+                        visible.map(there ->
+                                new Writer(new MemberId(there.memberId()), there.clusterId())),
+                        onAnotherVolume()
+                                ? "the data was on a different device when the member joined"
+                                : "",
+                        false)
+                .withToken(token);
     }
 
     /// Records a successful start of etcd.
@@ -382,6 +391,7 @@ final class Machine {
         wipe(false);
         record = null;
         quarantined.clear();
+        token = Optional.empty();
     }
 
     /// @param since the start of maintenance in virtual nanoseconds; [Long#MAX_VALUE] ends it

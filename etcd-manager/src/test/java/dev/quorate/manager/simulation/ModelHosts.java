@@ -43,7 +43,7 @@ class ModelHosts implements TestHostAccess {
         return reach(host).facts();
     }
 
-    private Machine reach(HostSpec host) throws IOException {
+    Machine reach(HostSpec host) throws IOException {
         var machine = world.machine(host);
         if (!machine.up() || !world.network().managementOpen(machine.index())) {
             program.spend(NO_ACCESS);
@@ -98,8 +98,10 @@ class ModelHosts implements TestHostAccess {
             return program.<T, IOException>effect(
                     what,
                     () -> {
+                        Machine machine = reach(host);
+                        admit(machine);
                         world.invariants().beforeHostChange(program);
-                        return deed.on(reach(host));
+                        return deed.on(machine);
                     });
         } catch (InterruptedException never) {
             throw new IllegalStateException("unexpected interrupt", never);
@@ -272,4 +274,7 @@ class ModelHosts implements TestHostAccess {
             }
         }
     }
+
+    /// Runs before each change. The planner's own simulation has only one manager.
+    void admit(Machine machine) throws IOException {}
 }

@@ -1,8 +1,12 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.Clock;
+import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.Hosts;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.state.LockManager;
@@ -18,6 +22,7 @@ import java.util.Optional;
 /// One process of the manager in a [ModelSite], and its ports.
 public final class ModelProgram {
     private final World world;
+    private final ModelStateDirectory lockFiles;
     private final SimulatedProcess process;
     private volatile @Nullable Thread main;
 
@@ -31,7 +36,14 @@ public final class ModelProgram {
         void write(HostSpec host, Optional<String> quarantined, Path target) throws IOException;
     }
 
-    ModelProgram(World world, String name) {
+    /// Learns which certificates a host has received.
+    public interface CertificateListener {
+        /// @param started whether a new process has loaded the trusted CAs
+        void installed(HostSpec host, MemberFiles files, boolean started) throws IOException;
+    }
+
+    ModelProgram(World world, String name, ModelStateDirectory lockFiles) {
+        this.lockFiles = lockFiles;
         this.world = world;
         this.process = new SimulatedProcess(world, name);
     }
@@ -83,8 +95,40 @@ public final class ModelProgram {
         return new ModelEtcd(world, process);
     }
 
-    public Hosts hosts(DataWriter files) {
+    public Hosts hosts(SshHost.Owner owner, CertificateListener certificates, DataWriter files) {
         return new ModelHosts(world, process) {
+            @Override
+            void admit(Machine machine) throws IOException {
+                if (machine.token.isPresent()) {
+                    owner.claimant()
+                            .require(ObservedToken.onHost(machine.name(), machine.token.get()));
+                }
+                machine.token = Optional.of(owner.claimant().current().token());
+            }
+
+            @Override
+            public void claim(HostSpec host) throws IOException {
+                beforeEffect();
+                admit(reach(host));
+            }
+
+            @Override
+            public void start(HostSpec host, Host.LaunchSpec order) throws IOException {
+                claim(host);
+                certificates.installed(
+                        host,
+                        owner.certificates().apply(order.identity().member()),
+                        world.machine(host).process().isEmpty());
+                super.start(host, order);
+            }
+
+            @Override
+            public void installCertificates(HostSpec host, String member, MemberFiles issued)
+                    throws IOException {
+                claim(host);
+                certificates.installed(host, issued, false);
+            }
+
             @Override
             public void copyData(HostSpec host, Optional<String> quarantined, Path target)
                     throws IOException {
@@ -99,7 +143,7 @@ public final class ModelProgram {
     }
 
     public LockManager locks() {
-        return new ModelLocks(world, process, world.stateDirectory());
+        return new ModelLocks(world, process, lockFiles);
     }
 
     public Clock clock() {

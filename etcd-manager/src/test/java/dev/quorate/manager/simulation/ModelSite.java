@@ -1,6 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.simulation.Entry.Change;
@@ -20,6 +21,7 @@ import java.util.function.IntConsumer;
 /// Hosts are numbered from 1, in the order of the spec.
 public final class ModelSite implements AutoCloseable {
     private final World world;
+    private final ModelStateDirectory otherLocks;
 
     public ModelSite(long seed, ManagedSpec spec) {
         world =
@@ -38,6 +40,7 @@ public final class ModelSite implements AutoCloseable {
                         false);
         world.invariants().allowServices();
         world.startHeartbeats();
+        otherLocks = new ModelStateDirectory(spec, world.stateDirectory().record());
     }
 
     /// Returns binaries that exist only by name.
@@ -46,7 +49,18 @@ public final class ModelSite implements AutoCloseable {
     }
 
     public ModelProgram newProgram(String name) {
-        return new ModelProgram(world, name);
+        return new ModelProgram(world, name, world.stateDirectory());
+    }
+
+    /// Returns a process of a manager that was replaced. It has its own locks, so any change of a
+    /// host or of the membership is a violation.
+    public ModelProgram newDeposedProgram(String name) {
+        return new ModelProgram(world, name, otherLocks);
+    }
+
+    /// Fails the run, even from inside a command that catches exceptions.
+    public void violate(String problem) {
+        world.timeline().fail(new Violation("settings", problem));
     }
 
     public Instant now() {
@@ -78,6 +92,10 @@ public final class ModelSite implements AutoCloseable {
 
     public int hostOf(HostSpec host) {
         return world.machine(host).index() + 1;
+    }
+
+    public Optional<FencingToken> token(int host) {
+        return at(host).token;
     }
 
     public boolean runs(int host) {

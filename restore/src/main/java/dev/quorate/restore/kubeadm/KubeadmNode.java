@@ -52,9 +52,9 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     /// @throws OperatorException if the node is unreachable or belongs to another cluster, or a
     ///   manifest is missing, unusable or duplicated
     public static KubeadmNode read(
-            Cluster cluster, Path stateRoot, HostSpec host, Optional<ControlPlaneRebuild> rebuild)
+            Cluster cluster, HostSpec host, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
-        var shell = new ExternalNode(host, stateRoot, cluster.name(), "kubeadm.sh");
+        var shell = cluster.node(host);
         var files = new TreeMap<String, String>();
         for (var line :
                 shell.call("inspect the control plane", "list_manifests").lines().toList()) {

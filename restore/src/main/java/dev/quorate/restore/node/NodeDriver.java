@@ -107,7 +107,7 @@ public final class NodeDriver implements InPlaceDriver {
     @Override
     public Layout plan(String incarnation, EtcdVersion version)
             throws IOException, InterruptedException {
-        var again = Nodes.read(cluster, nodes.stateRoot(), nodes.rebuild()).usable();
+        var again = Nodes.read(cluster, nodes.rebuild()).usable();
         if (!again.stream()
                 .map(EtcdNode::settings)
                 .toList()

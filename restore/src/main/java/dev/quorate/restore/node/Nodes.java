@@ -30,7 +30,6 @@ import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -50,7 +49,6 @@ import java.util.stream.Stream;
 /// @param rebuild supplies the files of empty kubeadm nodes
 public record Nodes(
         Cluster cluster,
-        Path stateRoot,
         List<HostSpec> hosts,
         List<EtcdNode> usable,
         NavigableMap<String, OperatorException> lost,
@@ -61,7 +59,7 @@ public record Nodes(
     ///
     /// @throws OperatorException if Quorate cannot restore this installation, the spec has no
     ///   hosts, or none is usable
-    public static Nodes read(Cluster cluster, Path stateRoot, Optional<ControlPlaneRebuild> rebuild)
+    public static Nodes read(Cluster cluster, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
         var external = cluster.spec().requireExternal();
         if (!external.restorableOnHosts()) {
@@ -70,7 +68,7 @@ public record Nodes(
         if (external.hosts().isEmpty()) {
             throw wrongHosts(cluster, "the spec lists no hosts");
         }
-        var nodes = inspect(cluster, stateRoot, rebuild);
+        var nodes = inspect(cluster, rebuild);
         for (var failed : nodes.lost.values()) {
             if (failed.code() != ErrorCode.HOST_UNREACHABLE
                     && failed.code() != ErrorCode.NODE_EMPTY) {
@@ -91,8 +89,7 @@ public record Nodes(
         return nodes;
     }
 
-    private static Nodes inspect(
-            Cluster cluster, Path stateRoot, Optional<ControlPlaneRebuild> rebuild)
+    private static Nodes inspect(Cluster cluster, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
         var external = cluster.spec().requireExternal();
         var found = new ConcurrentHashMap<HostSpec, EtcdNode>();
@@ -105,11 +102,8 @@ public record Nodes(
                                 host,
                                 external.systemdUnit().isPresent()
                                         ? SystemdNode.read(
-                                                cluster.name(),
-                                                stateRoot,
-                                                host,
-                                                external.systemdUnit().get())
-                                        : KubeadmNode.read(cluster, stateRoot, host, rebuild));
+                                                cluster.node(host), external.systemdUnit().get())
+                                        : KubeadmNode.read(cluster, host, rebuild));
                     } catch (OperatorException failed) {
                         failures.put(host.name(), failed);
                     }
@@ -118,19 +112,18 @@ public record Nodes(
                 external.hosts().stream()
                         .flatMap(host -> Stream.ofNullable(found.get(host)))
                         .toList();
-        return new Nodes(cluster, stateRoot, external.hosts(), usable, failures, rebuild);
+        return new Nodes(cluster, external.hosts(), usable, failures, rebuild);
     }
 
     /// Ends a restore that the record calls unfinished if the nodes show that it has finished.
     /// Nodes that cannot be inspected show nothing.
-    public static void catchUp(Cluster cluster, Path stateRoot)
-            throws IOException, InterruptedException {
+    public static void catchUp(Cluster cluster) throws IOException, InterruptedException {
         var record = cluster.record();
         if (cluster.spec().external().filter(ExternalSpec::restoresOnHosts).isPresent()
                 && record.state() == State.RESTORING
                 && !cluster.state().awaitsVerification(record.incarnation())
                 && cluster.state().writable()) {
-            var nodes = inspect(cluster, stateRoot, Optional.empty());
+            var nodes = inspect(cluster, Optional.empty());
             var _ =
                     DataReplacement.catchUp(
                             cluster.state(), nodes.report(), nodes::report, Set.of());

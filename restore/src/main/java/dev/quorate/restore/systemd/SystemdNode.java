@@ -13,7 +13,6 @@ import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ServerSettings;
 
 import java.io.IOException;
-import java.nio.file.Path;
 
 /// A node on which a systemd unit runs etcd. Quorate changes none of the owner's files; it only
 /// adds a drop-in while the member must not start.
@@ -24,9 +23,10 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
     ///
     /// @throws OperatorException if the node is unreachable, lacks the unit, or has one that
     ///   Quorate does not fully understand
-    public static SystemdNode read(String cluster, Path stateRoot, HostSpec host, String name)
+    public static SystemdNode read(ExternalNode shell, String name)
             throws IOException, InterruptedException {
-        var shell = new ExternalNode(host, stateRoot, cluster, "systemd.sh");
+        HostSpec host = shell.host();
+        String cluster = shell.manager().cluster();
         var unit = EtcdUnit.parse(shell.call("inspect " + name, "describe", name));
         if (unit.get("LoadState").equals("not-found")) {
             throw ErrorCode.NODE_EMPTY.error(
@@ -94,7 +94,7 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
                 ExternalNode.on(shell.host(), "systemctl cat " + unit)
                         .then(
                                 Subcommand.DR_RUNBOOK
-                                        .on(shell.cluster())
+                                        .on(shell.manager().cluster())
                                         .comment("shows the manual procedure")));
     }
 

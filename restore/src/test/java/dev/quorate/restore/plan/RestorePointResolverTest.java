@@ -64,7 +64,8 @@ class RestorePointResolverTest {
                 taken,
                 suspicions,
                 new Manifest.Keyspace(
-                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
+                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                Optional.empty());
     }
 
     private static Backup backup(int hour, SignatureStatus signing) {

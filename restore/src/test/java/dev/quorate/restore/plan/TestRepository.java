@@ -157,7 +157,8 @@ public final class TestRepository implements AutoCloseable {
                 taken,
                 suspicions,
                 new Manifest.Keyspace(
-                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
+                        PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                Optional.empty());
     }
 
     public Backup base(LineageId lineage, long revision, long compactRevision) {

@@ -14,15 +14,21 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.ClaimService;
+import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -32,8 +38,10 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.apply.HostClaims;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
@@ -48,6 +56,7 @@ import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
@@ -56,6 +65,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -90,8 +100,7 @@ import java.util.function.UnaryOperator;
 ///    registered until [#forget].
 /// 8. As root, copy the cluster's etcd binaries if they are missing here. For a takeover, record
 ///    the lineage to continue.
-/// 9. Take and verify the first backup. After a takeover, the earlier manager can no longer write
-///    to the store.
+/// 9. Take and verify the first backup. After a takeover, the earlier manager only adds backups.
 public record AdoptionService(
         Clusters clusters,
         SpecLoader loader,
@@ -225,6 +234,7 @@ public record AdoptionService(
             if (takeover.isPresent()) {
                 announceSigningKey(cluster, progress);
             }
+            claimAfterTakeover(cluster, progress);
             EtcdVersion version = EtcdVersion.reported(plan.summary().version()).orElseThrow();
             binaries.copyIfMissing(cluster, version, progress);
             Optional<LineageManifest> lineage = takeover.flatMap(Takeover::lineage);
@@ -233,6 +243,30 @@ public record AdoptionService(
             }
         }
         return takeFirstBackup(plan, caller, progress);
+    }
+
+    /// Deposes the earlier manager on the nodes. The state shows whether this is due, so that a
+    /// rerun completes it.
+    private void claimAfterTakeover(Cluster cluster, ProgressListener progress)
+            throws IOException, InterruptedException {
+        VerifyingKey key = cluster.pki().signer().verifyingKey();
+        ClaimState claims = cluster.state().claims();
+        if (key.predecessors().isEmpty() || claims.published().isPresent()) {
+            return;
+        }
+        var tokens = new ArrayList<>(HostClaims.tokens(cluster.hostClaims(cluster.spec()).read()));
+        try (var store = ClusterStore.open(repositories.stores(), cluster)) {
+            Optional<Backup> newest = store.repository().catalog().latest(key);
+            if (newest.isPresent()) {
+                store.repository()
+                        .claims(key, newest.get().manifest().clusterUid())
+                        .newestToken()
+                        .map(ObservedToken::inStore)
+                        .ifPresent(tokens::add);
+            }
+        }
+        claims.raise(tokens, new SecureRandom(), WriterId.hostName());
+        ClaimService.claimHosts(cluster).forEach(failed -> progress.warning(failed.unclaimed()));
     }
 
     private Optional<Takeover> findTakeover(
@@ -285,10 +319,15 @@ public record AdoptionService(
         var warnings = new ArrayList<>(etcd.warnings());
         takeover.ifPresent(found ->
                 warnings.add(
-                        "the existing backups continue under a new signing key, with %s retention and encryption; a manager that still has the key %s stops writing"
+                        "the existing backups continue under a new signing key, with %s retention and encryption; a manager that still has the key %s stops pruning, and the nodes refuse it"
                                 .formatted(
                                         found.spec().isPresent() ? "their earlier" : "the default",
                                         found.earlier().fingerprint())));
+        if (takeover.isPresent() && encrypted(spec)) {
+            warnings.add(
+                    "new backups are encrypted for "
+                            + String.join(", ", spec.backup().recipients()));
+        }
         clusters.managerState().sharing().warning(spec).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
         if (!encrypted(spec)) {
@@ -379,6 +418,11 @@ public record AdoptionService(
             VerifyingKey trusted = trust.isEmpty() ? null : Takeover.trusted(repository, trust);
             Optional<Takeover> takeover = Optional.empty();
             try {
+                Optional<Successions.Replacement> replaced =
+                        repository.successions().replacement(key.verifyingKey());
+                if (replaced.isPresent()) {
+                    throw FencedStore.unknownSuccessor(spec.name(), replaced.get().record().text());
+                }
                 repository.requireOwner(
                         before.map(ClusterRecord::uid).orElse(""), key.verifyingKey());
             } catch (OperatorException foreign) {
@@ -560,6 +604,7 @@ public record AdoptionService(
     public ClusterSpec planChange(Cluster cluster, @Nullable Path file, ProgressListener progress)
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
+        new ClaimService(repositories.stores()).requireCurrent(cluster, progress);
         if (file == null) {
             cluster.require(Capability.PROVISION);
             return cluster.spec();
@@ -621,7 +666,7 @@ public record AdoptionService(
             throws IOException, InterruptedException {
         boolean changed = isProtected(cluster);
         var command = "cluster forget " + cluster.name();
-        try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
+        try (var _ = cluster.lockForHandover(command, caller.user(), lockTimeout)) {
             if (changed) {
                 cluster.state().write(forgotten(cluster));
                 record(cluster, "forget", command, caller);

@@ -151,7 +151,8 @@ public record AutomationService(
         try (var cluster = open(state)) {
             if (cluster.record().state() == State.ACTIVE
                     && cluster.can(Capability.ISSUE_CERTIFICATES)
-                    && state.suspensions().pause().isEmpty()) {
+                    && state.suspensions().pause().isEmpty()
+                    && state.claims().conflict().isEmpty()) {
                 watch(state).check();
                 new AutomaticRenewal(clock()).renew(cluster);
             }
@@ -234,6 +235,7 @@ public record AutomationService(
     public StoreProbeResult probeStore(StoredClusterState state) {
         try (var cluster = open(state);
                 var store = ClusterStore.open(stores, cluster)) {
+            var _ = store.repository().compareManager(cluster, List.of());
             store.repository()
                     .requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
             // The store compares with the system's clock, and the daemon may have been given
@@ -247,8 +249,7 @@ public record AutomationService(
             LOG.atDebug().log("cannot reach the backup store of {}", state.name(), e);
             var error = Errors.toOperatorException(e);
             Optional<Remedy> remedy = Optional.empty();
-            if (error.code() == ErrorCode.SIGNER_REPLACED
-                    || error.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
+            if (error.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
                 remedy = Optional.of(error.remedy());
             }
             return new StoreProbeResult(

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -21,11 +22,13 @@ import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
+import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
@@ -288,11 +291,11 @@ public record BackupScope(
         return new KeyHistory(repository, log(), catalog, timeline, scratch(), listener);
     }
 
-    /// Returns the cluster's spec from the state directory, or else the one that was stored with
-    /// the last backup, if that is valid and signed by the trusted key. Anyone who can write to the
-    /// store could otherwise choose a new cluster's recipients.
+    /// Returns the cluster's spec from the state directory unless that is outdated, or else the one
+    /// that was stored with the last backup, if that is valid and signed by the trusted key. Anyone
+    /// who can write to the store could otherwise choose a new cluster's recipients.
     public Optional<ClusterSpec> spec() throws IOException {
-        if (cluster.isPresent()) {
+        if (cluster.isPresent() && !hasOutdatedSettings(cluster.get())) {
             return Optional.of(cluster.get().spec());
         }
         var written = verified ? repository.spec(requireTrust()) : Optional.<String>empty();
@@ -302,6 +305,25 @@ public record BackupScope(
                                 instanceof SpecResult.Valid(var spec)
                 ? Optional.of(spec)
                 : Optional.empty();
+    }
+
+    private boolean hasOutdatedSettings(Cluster own) throws IOException {
+        Optional<FencingToken> stored =
+                repository
+                        .claims(requireSigner(), own.record().uid())
+                        .read()
+                        .map(StoreClaims.Stored::token);
+        return stored.isPresent()
+                && !own.state().claims().current().descendsFrom(stored.get().settings());
+    }
+
+    /// Returns the recipients of the newest trusted backup, for a cluster whose spec is unknown.
+    public List<String> newestRecipients() throws IOException {
+        return catalog()
+                .latest(requireSigner())
+                .flatMap(backup -> backup.manifest().encryption())
+                .map(Manifest.Encryption::recipients)
+                .orElse(List.of());
     }
 
     /// Returns the directory for temporary files as large as the database.

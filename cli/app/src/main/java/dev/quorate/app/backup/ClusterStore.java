@@ -51,7 +51,9 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
             settings = settings.fromSpecOf(cluster.name());
         }
         BackupStore opened = stores.open(address, settings);
-        var store = new FencedStore(opened, cluster.name(), key);
+        boolean configured = given.isEmpty() || address.equals(cluster.backupStore());
+        var store =
+                new FencedStore(opened, cluster.state(), cluster.record().uid(), key, configured);
         return new ClusterStore(address, store, BackupRepository.of(store, address, cluster));
     }
 

@@ -7,11 +7,9 @@ import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.state.StateRecord;
-import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.kubeadm.NodeFileAccess;
@@ -81,7 +79,7 @@ public final class ControlPlaneBackup {
             return List.of();
         }
         var state = cluster.state();
-        var root = state.store().files(ManagerState.KNOWN_HOSTS).resolveSibling("");
+
         var problems = new ConcurrentSkipListSet<String>();
         try (var _ = state.store().mutex(state.key("records/control-plane.lock"))) {
             var key = cluster.pki().signer();
@@ -92,7 +90,7 @@ public final class ControlPlaneBackup {
                     spec.accessibleHosts(),
                     host -> {
                         try {
-                            var shell = new ExternalNode(host, root, spec.name(), "kubeadm.sh");
+                            var shell = cluster.node(host);
                             var files = new NodeFileAccess(shell).collect(cluster);
                             var recipients = spec.backup().escrow();
                             saved.save(

@@ -8,27 +8,24 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 
-/// Keeps escrows current. It runs after every command that makes changes and regularly in the
-/// daemon, so no operation has to upload the escrow itself.
+/// Keeps escrows, and the tokens in stores and on hosts, current. It runs after every command that
+/// makes changes and regularly in the daemon, so no operation has to do that itself.
 public record EscrowService(
         ManagerState directory, ClusterConnector connector, StoreOpener stores) {
-    /// The longest time by which an unresponsive store delays the end of a command.
-    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    private static final int UPLOADS_MAX = 64;
 
     /// Returns the commands that enable the escrow of a managed cluster.
     public static Remedy enable(String cluster) {
@@ -42,50 +39,61 @@ public record EscrowService(
         return spec.onServers() && spec.backup().escrow().isEmpty();
     }
 
-    /// Uploads every outdated escrow. A failure is only a warning.
+    /// Uploads every outdated escrow and token, and then sends the tokens to the hosts. A failure
+    /// is only a warning.
     public void updateAll(ProgressListener progress) {
-        // Not closed, because closing would wait for a disk that hangs.
-        var threads = Executors.newVirtualThreadPerTaskExecutor();
         try {
             if (directory.stateStore().problem().isPresent()) {
                 return;
             }
-            var outdated =
-                    directory.clusters().stream()
-                            .map(directory::clusterDirectory)
-                            .filter(this::outdated)
-                            .toList();
-            var uploads =
-                    threads.invokeAll(
-                            outdated.stream()
-                                    .<Callable<Optional<String>>>map(state -> () -> update(state))
-                                    .toList(),
-                            TIMEOUT.toMillis(),
-                            TimeUnit.MILLISECONDS);
-            for (int i = 0; i < uploads.size(); i++) {
-                var name = outdated.get(i).name();
-                var problem =
-                        uploads.get(i).isCancelled()
-                                ? Optional.of("the backup store did not respond in time")
-                                : uploads.get(i).get();
-                if (problem.isPresent()) {
-                    Escrow.recordFailure(outdated.get(i), problem.get());
-                    progress.warning(
-                            "the escrow of cluster \"%s\" is outdated: %s"
-                                    .formatted(name, Text.printable(problem.get())));
-                    progress.next(
-                            Subcommand.BACKUP_NOW
-                                    .on(name)
-                                    .comment("uploads it; the daemon also retries"));
+            List<StoredClusterState> all =
+                    directory.clusters().stream().map(directory::clusterDirectory).toList();
+            List<StoredClusterState> outdated = all.stream().filter(this::outdated).toList();
+            List<Optional<String>> problems =
+                    FanOut.threads(UPLOADS_MAX).map(outdated, this::update);
+            for (int i = 0; i < outdated.size(); i++) {
+                if (problems.get(i).isPresent()) {
+                    warn(outdated.get(i), problems.get(i).get(), progress);
                 }
+            }
+            for (StoredClusterState state : all) {
+                claimHostsIfDue(state, Optional.empty());
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-        } catch (IOException | UncheckedIOException | OperatorException | ExecutionException e) {
+        } catch (IOException | UncheckedIOException | OperatorException e) {
             progress.warning("cannot update the escrows: " + e.getMessage());
-        } finally {
-            threads.shutdownNow();
         }
+    }
+
+    private static void warn(StoredClusterState state, String problem, ProgressListener progress)
+            throws IOException {
+        Escrow.recordFailure(state, problem);
+        progress.warning(
+                "the escrow of cluster \"%s\" is outdated: %s"
+                        .formatted(state.name(), Text.printable(problem)));
+        progress.next(
+                Subcommand.BACKUP_NOW
+                        .on(state.name())
+                        .comment("uploads it; the daemon also retries"));
+    }
+
+    private void claimHostsIfDue(StoredClusterState state, Optional<Instant> now)
+            throws InterruptedException {
+        try {
+            if (isCurrentManager(state)
+                    && ClaimService.hostsAreDue(state, directory.spec(state), now)) {
+                try (Cluster cluster = connector.open(directory, state)) {
+                    var _ = ClaimService.claimHosts(cluster);
+                }
+            }
+        } catch (IOException | UncheckedIOException | OperatorException _) {
+            // Other commands report a cluster that is unreadable.
+        }
+    }
+
+    private static boolean isCurrentManager(StoredClusterState state) throws IOException {
+        return state.writable() && state.claims().conflict().isEmpty();
     }
 
     /// Uploads a cluster's escrow if it is outdated.
@@ -94,6 +102,7 @@ public record EscrowService(
     public Optional<String> retry(StoredClusterState state)
             throws IOException, InterruptedException {
         var problem = outdated(state) ? update(state) : Optional.<String>empty();
+        claimHostsIfDue(state, Optional.of(connector.clock().instant()));
         if (problem.isEmpty() || problem.equals(Escrow.failure(state))) {
             return Optional.empty();
         }
@@ -104,27 +113,25 @@ public record EscrowService(
     /// Returns whether an upload is due. Other commands report a cluster that is unreadable.
     private boolean outdated(StoredClusterState state) {
         try {
-            // A manager that gives a cluster up must not replace the escrow of one that continues
-            // it.
-            var lifecycle = state.record().state();
-            return (lifecycle == ClusterRecord.State.ACTIVE
-                            || lifecycle == ClusterRecord.State.RESTORING)
-                    && Escrow.outdated(state, directory.spec(state))
-                    && state.writable();
+            ClusterSpec spec = directory.spec(state);
+            return ClaimService.usesStore(state, spec)
+                    && isCurrentManager(state)
+                    && state.claims().unknownSuccessor().isEmpty()
+                    && (!state.claims().isPublished() || Escrow.outdated(state, spec));
         } catch (IOException | UncheckedIOException | OperatorException unreadable) {
             return false;
         }
     }
 
-    /// Uploads a cluster's escrow, and returns the problem if that fails.
-    private Optional<String> update(StoredClusterState state) throws InterruptedException {
-        try (var cluster = connector.open(directory, state);
-                var store = ClusterStore.open(stores, cluster)) {
-            var repository = store.repository();
-            repository.requireOwner(state.record().uid(), cluster.pki().signer().verifyingKey());
-            return repository
-                    .escrow()
-                    .update(state, cluster.spec(), true, connector.clock().instant());
+    /// Uploads a cluster's escrow and token, and returns why the escrow stays outdated. A token
+    /// alone can wait for the next backup.
+    private Optional<String> update(StoredClusterState state) {
+        try (Cluster cluster = connector.open(directory, state)) {
+            Optional<String> problem = new ClaimService(stores).publish(cluster);
+            return cluster.spec().backup().escrow().isEmpty() ? Optional.empty() : problem;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
         } catch (IOException | UncheckedIOException | OperatorException failed) {
             return Optional.of(Errors.toOperatorException(failed).problem());
         }

@@ -3,10 +3,12 @@ package dev.quorate.app.certs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent;
 
@@ -14,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 
 /// Plans the commands of a CA rotation. [ChangeService] applies the plans.
 public record CaRotationService(ChangeService changes, InstantSource clock) {
@@ -29,7 +32,8 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
     /// @param first `STARTING`, `SWITCHING` or `ROLLING_BACK`
     /// @throws OperatorException [Failure#REFUSED] if the command does not fit the progress of the
     ///   rotation, or a member is down
-    public Plan plan(Cluster cluster, Phase first) throws IOException, InterruptedException {
+    public Plan plan(Cluster cluster, Phase first, Optional<String> escrowOverride)
+            throws IOException, InterruptedException {
         var rotation = cluster.pki().rotation();
         rotation.requireAllowed(first, cluster.name());
         var phase = rotation.phase();
@@ -41,13 +45,25 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
                 && (phase == Phase.NONE || phase == Phase.STARTED)) {
             requireHealthy(cluster);
         }
-        var command = first.next().text() + " -c " + cluster.name();
+        var command =
+                first.next().text()
+                        + " -c "
+                        + cluster.name()
+                        + escrowOverride
+                                .map(reason ->
+                                        ShellText.arguments(
+                                                List.of(
+                                                        "--override",
+                                                        ManagerFence.ESCROW_OVERRIDE,
+                                                        "--reason",
+                                                        reason)))
+                                .orElse("");
         var broken =
                 first == Phase.STARTING || phase == Phase.FINISHING
                         ? List.<String>of()
                         : rotation.clientsOf(first == Phase.SWITCHING);
         return new Plan(
-                changes.plan(cluster, new Intent.RotateCa(first, outage), command),
+                changes.plan(cluster, new Intent.RotateCa(first, outage, escrowOverride), command),
                 outage,
                 broken,
                 rotation.bundle());
@@ -55,6 +71,7 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
 
     private static void requireHealthy(Cluster cluster) throws IOException, InterruptedException {
         var view = cluster.observe(Cluster.PROBE_TIMEOUT);
+        cluster.state().claims().requireCurrent();
         var unhealthy =
                 view.members().stream()
                         .filter(member -> !member.healthy())

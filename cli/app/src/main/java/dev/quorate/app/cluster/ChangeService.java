@@ -10,6 +10,7 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
@@ -55,6 +56,7 @@ public record ChangeService(
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
         OperationWait.awaitFree(cluster, lockTimeout, progress);
+        new ClaimService(repositories.stores()).requireCurrent(cluster, progress);
         if (cluster.record().state() == State.RESTORING) {
             // This recognizes a restore that has finished.
             var _ = cluster.observe(Cluster.PROBE_TIMEOUT);

@@ -1,8 +1,6 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.app.status.model.ClusterStatus;
-import dev.quorate.backup.capture.SnapshotBackup;
-import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -10,13 +8,11 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeSet;
 
 /// Compares a cluster that was recovered from an escrow with its status and with this machine.
@@ -68,10 +64,7 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
     }
 
     /// Returns the differences that only the operator can resolve.
-    ///
-    /// @param later a trusted `cluster.json` that is newer than the escrow
-    List<String> warnings(Optional<ClusterManifest> later)
-            throws IOException, InterruptedException {
+    List<String> warnings() {
         var warnings = new ArrayList<String>();
         if (!cluster.can(Capability.PROVISION)) {
             return warnings;
@@ -95,14 +88,7 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
                     "the cluster has fewer voters than the spec; if that is intended, run: quorate cluster scale %d -c %s"
                             .formatted(voters, spec.name()));
         }
-        var ca = SnapshotBackup.pem(cluster.pki().clientCaCertificate());
-        if (later.filter(found -> !ca.equals(found.caCertificates().get("client"))).isPresent()
-                || cluster.observe(Cluster.PROBE_TIMEOUT).hosts().stream()
-                        .anyMatch(host -> host.probe().handshakeFailed())) {
-            warnings.add(
-                    "the members may use other CAs than the escrow has; if they were rotated later,"
-                            + " recover a newer copy of the escrow or of the state");
-        }
+
         return warnings;
     }
 }

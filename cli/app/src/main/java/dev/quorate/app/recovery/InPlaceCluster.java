@@ -119,6 +119,7 @@ record InPlaceCluster(
     static ClusterView observe(Cluster cluster, boolean renewing)
             throws IOException, InterruptedException {
         var view = cluster.observe(Cluster.PROBE_TIMEOUT);
+        cluster.state().claims().requireCurrent();
         if (renewing) {
             return view;
         }

@@ -10,6 +10,7 @@ import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.manager.apply.HostClaims;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.observe.ClusterView;
@@ -155,7 +156,12 @@ public record InPlaceDrivers(
                         progress);
         Nodes nodes;
         try (var _ = progress.task("Reading etcd's configuration on the nodes")) {
-            nodes = Nodes.read(cluster, cluster.managerState().root(), Optional.of(rebuild));
+            var _ =
+                    cluster.state()
+                            .claims()
+                            .compare(HostClaims.tokens(cluster.hostClaims(spec).read()));
+            cluster.state().claims().requireCurrent();
+            nodes = Nodes.read(cluster, Optional.of(rebuild));
         }
         boolean renewing = rebuild.refreshClient(nodes.usable());
         ClusterView view = InPlaceCluster.observe(cluster, renewing);

@@ -359,9 +359,7 @@ public final class InPlacePlanner implements Closeable {
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version, binaries.installer()));
         requireBinaries(version);
-        if (view.answers().isEmpty() && !cluster.stored().backup().escrow().isEmpty()) {
-            sources.outdatedStateNote(cluster).ifPresent(notes::add);
-        }
+
         notes.addAll(cluster.planFiles(Optional.of(dataTime(request, data))));
         if (cluster.restoring()) {
             notes.add(unfinishedRestoreNote(report));

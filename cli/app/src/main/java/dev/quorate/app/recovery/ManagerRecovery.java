@@ -4,17 +4,17 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
-import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition;
-import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
@@ -23,17 +23,23 @@ import dev.quorate.backup.repository.EscrowArchive;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.apply.HostClaims;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.ssh.HostKey;
+import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -49,26 +55,28 @@ import java.util.List;
 import java.util.Optional;
 
 /// Recovers the state of clusters from their escrows in a backup store. An escrow is an encrypted
-/// and signed copy of a cluster's spec, record and keys. The recovery changes no member and no
-/// data.
+/// and signed copy of a cluster's spec, record and keys. The recovery changes no data, and then
+/// takes over as a [ManagerTakeover] does.
 ///
 /// [#plan] writes nothing. For each cluster in the store, it takes these steps, and skips the
 /// cluster if one refuses. An I/O error ends the whole plan.
 ///
-/// 1. Refuse a name that already has state here, unless an interrupted recovery has left it.
+/// 1. Refuse a name that already has state here, unless that is outdated or an interrupted recovery
+///    has left it.
 /// 2. Decrypt the escrow, and require a signer that the operator trusts.
-/// 3. Choose the spec: that of `cluster.json` if it is newer and has the same signer, or else that
-///    of the escrow.
+/// 3. Compare the escrow with the store and the hosts. Take a newer signed spec, and refuse if
+///    other settings are newer.
 ///
 /// [#apply] then recovers one cluster:
 ///
-/// 4. Under the manager's lock, repeat step 1, mark the state as incomplete, and record the keys of
-///    unknown SSH hosts.
-/// 5. Install the keys and the spec, and write the cluster record last. **This is the point of no
-///    return:** other commands now see the cluster, and a rerun keeps the installed state.
+/// 4. Under the manager's lock, repeat step 1, retire an outdated state, mark the state as
+///    incomplete, and record the keys of unknown SSH hosts.
+/// 5. Install the keys and the spec, raise the claim, and write the cluster record last. **This is
+///    the point of no return:** other commands now see the cluster, and a rerun keeps the installed
+///    state.
 /// 6. On a kubeadm node, restore the missing etcd credentials from the control plane files.
-/// 7. Align a managed cluster's spec with the size and version of the running cluster, and upload a
-///    new escrow if the old one is outdated. Other differences become warnings.
+/// 7. Claim the store and the hosts. Align a managed cluster's spec with the size and version of
+///    the running cluster. Other differences become warnings.
 /// 8. Remove the mark. Until then, the same command continues an interrupted recovery.
 ///
 /// @param trusted the fingerprints of the clusters' signing keys
@@ -77,6 +85,7 @@ public record ManagerRecovery(
         ClusterConnector connector,
         StoreOpener stores,
         StatusService statuses,
+        ManagerTakeover takeover,
         StoreAddress address,
         AgeIdentities identities,
         List<String> trusted) {
@@ -87,13 +96,14 @@ public record ManagerRecovery(
     public record Plan(List<Candidate> clusters, List<Skipped> skipped) {}
 
     /// @param escrowed the spec in the escrow
-    /// @param spec the newest signed spec, with the store that was given
-    /// @param later `cluster.json`, if it is trusted and newer than the escrow
+    /// @param putBack whether `escrow.json` describes a later escrow
     public record Candidate(
-            Escrow.Opened escrow,
-            ClusterSpec escrowed,
-            ClusterSpec spec,
-            Optional<ClusterManifest> later) {
+            Escrow.Opened escrow, ClusterSpec escrowed, TakeoverPlan takeover, boolean putBack) {
+        /// Returns the newest signed spec, with the store that was given.
+        private ClusterSpec spec() {
+            return takeover.inputs().spec();
+        }
+
         private EscrowArchive archive() {
             return escrow.signed().archive();
         }
@@ -112,6 +122,7 @@ public record ManagerRecovery(
     public record Recovered(
             String name,
             Instant escrowWrittenAt,
+            TakeoverPlan takeover,
             List<SpecDiff.Change> changes,
             List<String> warnings,
             Optional<ClusterStatus> status) {}
@@ -119,8 +130,10 @@ public record ManagerRecovery(
     /// Downloads and authenticates the escrows. Writes nothing.
     ///
     /// @param name null for every cluster in the store
+    /// @param override the operator's reason for going back to older settings
     /// @throws OperatorException if no cluster can be recovered
-    public Plan plan(@Nullable String name) throws IOException {
+    public Plan plan(@Nullable String name, Optional<String> override)
+            throws IOException, InterruptedException {
         var plan = new Plan(new ArrayList<>(), new ArrayList<>());
         var errors = new ArrayList<OperatorException>();
         ManagerState directory = clusters.managerState();
@@ -133,7 +146,7 @@ public record ManagerRecovery(
                 Optional<VerifyingKey> wanted =
                         repository.namedSigner().filter(key -> trusted.contains(key.fingerprint()));
                 try {
-                    plan.clusters().add(candidate(directory, repository));
+                    plan.clusters().add(candidate(directory, repository, override));
                 } catch (OperatorException e) {
                     boolean unusable =
                             e.code() != ErrorCode.CLUSTER_EXISTS
@@ -151,7 +164,12 @@ public record ManagerRecovery(
     }
 
     /// Writes a cluster's state, and aligns its spec with the running cluster.
-    public Recovered apply(Candidate candidate, ProgressListener progress)
+    public Recovered apply(
+            Candidate candidate,
+            String command,
+            Timeouts timeouts,
+            Caller caller,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         String name = candidate.spec().name();
         ManagerState directory = clusters.managerState();
@@ -159,6 +177,13 @@ public record ManagerRecovery(
         var warnings = new ArrayList<String>();
         try (var _ = directory.lock()) {
             requireUnused(state);
+            if (directory.cluster(name).isPresent() && state.claims().conflict().isPresent()) {
+                progress.note(
+                        "Moved the outdated state to "
+                                + ManagerTakeover.retire(
+                                        directory, state, connector.clock().instant()));
+                state = directory.newCluster(name);
+            }
             markIncomplete(state);
             trustHosts(candidate, state, warnings);
             if (directory.cluster(name).isEmpty()) {
@@ -167,6 +192,9 @@ public record ManagerRecovery(
         }
         restoreCredentials(candidate, progress);
         warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
+        state.append(
+                ClusterEvent.of(connector.clock().instant(), "takeover", command, caller.user()));
+        warnings.addAll(claim(candidate.takeover(), timeouts, caller, progress));
         Optional<ClusterStatus> status = alignOrWarn(candidate, warnings, progress);
         markComplete(state);
         return result(candidate, directory.spec(state), warnings, status);
@@ -189,8 +217,9 @@ public record ManagerRecovery(
                                         .formatted(String.join(", ", names))));
     }
 
-    private Candidate candidate(ManagerState directory, BackupRepository repository)
-            throws IOException {
+    private Candidate candidate(
+            ManagerState directory, BackupRepository repository, Optional<String> override)
+            throws IOException, InterruptedException {
         String name = repository.cluster();
         requireUnused(directory.clusterDirectory(name));
         Escrow.Opened escrow = openEscrow(repository);
@@ -198,14 +227,61 @@ public record ManagerRecovery(
         EscrowArchive archive = escrow.signed().archive();
         ClusterSpec escrowed =
                 reader.readStored("escrow.age", archive.text(EscrowArchive.SPEC)).orThrow();
-        Optional<ClusterManifest> later = newerManifest(repository, escrow.signed());
-        ClusterSpec newest =
-                later.map(found -> reader.readStored("cluster.json", found.spec()).orThrow())
-                        .orElse(escrowed)
-                        .withEndpointsHook(escrowed.endpointsHook());
-        ClusterSpec spec = withGivenStore(newest, directory);
+        ClusterRecord record = archive.record();
+        VerifyingKey signer =
+                repository
+                        .successions()
+                        .trust(List.of(escrow.signed().signer().fingerprint()))
+                        .orElse(escrow.signed().signer());
+        var stored = TakeoverEvidence.inStore(repository, signer, record.uid());
+        ClusterSpec spec =
+                withGivenStore(stored.newestSpec(archive.claim(), escrowed, directory), directory);
         directory.sharing().requireSafe(spec);
-        return new Candidate(escrow, escrowed, spec, later);
+        TakeoverEvidence evidence =
+                stored.withHosts(readHosts(archive, spec))
+                        .withKnown(directory.clusterDirectory(name));
+        var plan = TakeoverPlan.of(archive.claim(), escrowed, spec, evidence);
+        plan.requireAllowed(
+                override,
+                "the escrow",
+                Remedy.check(
+                        "look for a newer escrow.age in the secondary store or among the bucket's"
+                                + " versions, and check who can write to the store"));
+        boolean putBack =
+                repository.escrow().newest(signer, record.createdAt()) > escrow.signed().sequence();
+        return new Candidate(escrow, escrowed, plan, putBack);
+    }
+
+    /// Reads the hosts' tokens with the escrowed host keys, without writing to the state.
+    private List<HostClaims.Reply> readHosts(EscrowArchive archive, ClusterSpec spec)
+            throws IOException, InterruptedException {
+        if (spec.accessibleHosts().isEmpty()) {
+            return List.of();
+        }
+        Path root = Files.createTempDirectory("quorate-hosts");
+        try {
+            Path knownHosts = root.resolve(ManagerState.KNOWN_HOSTS);
+            var known = new ArrayList<HostSpec>();
+            for (HostSpec host : spec.accessibleHosts()) {
+                String keys = archive.text(EscrowArchive.HOST_KEYS + host.name());
+                HostKey.append(knownHosts, keys);
+                known.add(keys.isEmpty() ? host : host.withKnownHosts(knownHosts));
+            }
+            var empty = new StoredClusterState(root.resolve(spec.name()));
+            var owner =
+                    new SshHost.Owner(
+                            root,
+                            spec.name(),
+                            archive.record().uid(),
+                            ClusterPki.open(root)::member,
+                            empty.claims(),
+                            connector.clock());
+            try (Hosts hosts = connector.hosts().connect(owner)) {
+                return new HostClaims(spec, known, owner, hosts, connector.fanOut()).read();
+            }
+        } finally {
+            DurableFiles.deleteTree(root);
+        }
     }
 
     private Escrow.Opened openEscrow(BackupRepository repository) throws IOException {
@@ -236,18 +312,6 @@ public record ManagerRecovery(
                 .comment("if it was managed");
     }
 
-    private static Optional<ClusterManifest> newerManifest(
-            BackupRepository repository, EscrowArchive.Signed escrow) throws IOException {
-        if (repository.untrustedClusterManifest(escrow.signer()).isPresent()) {
-            return Optional.empty();
-        }
-        return repository
-                .clusterManifest()
-                .filter(found -> found.signatureStatus().isSignedBy(escrow.signer()))
-                .map(ClusterManifest.Found::manifest)
-                .filter(found -> found.updatedAt().isAfter(escrow.writtenAt()));
-    }
-
     private ClusterSpec withGivenStore(ClusterSpec spec, ManagerState directory) {
         StoreAddress configured =
                 spec.backup().store().orElse(new StoreAddress.Directory(directory.store()));
@@ -255,12 +319,18 @@ public record ManagerRecovery(
     }
 
     private static void requireUnused(StoredClusterState state) throws IOException {
-        if (EscrowArchive.wouldReplace(state) && !state.store().exists(state.key(INCOMPLETE))) {
+        if (EscrowArchive.wouldReplace(state)
+                && !state.store().exists(state.key(INCOMPLETE))
+                && state.claims().conflict().isEmpty()) {
             throw ErrorCode.CLUSTER_EXISTS.error(
                     "cluster \"%s\" already has state in %s"
                             .formatted(state.name(), state.store().location("")),
                     Subcommand.CLUSTER_STATUS
                             .on(state.name())
+                            .or(
+                                    Subcommand.CLUSTER_TAKE_OVER
+                                            .on(state.name())
+                                            .comment("take over with the existing state"))
                             .then(
                                     Remedy.check(
                                             "to recover it anyway, set QUORATE_HOME to an empty"
@@ -282,18 +352,27 @@ public record ManagerRecovery(
         state.store().delete(state.key(INCOMPLETE));
     }
 
-    private static void installState(Candidate candidate, StoredClusterState state)
-            throws IOException, InterruptedException {
-        Escrow.Opened escrow = candidate.escrow();
-        ClusterSpec spec = candidate.spec();
+    private void installState(Candidate candidate, StoredClusterState state) throws IOException {
         StateStore.FileChange beforeRecord =
                 () -> {
-                    state.write(spec);
-                    escrow.recordIn(state, spec, false);
+                    candidate.escrow().recordIn(state);
+                    takeover.raiseClaim(state, candidate.takeover(), connector.clock().instant());
                 };
         candidate.archive().install(state, beforeRecord);
-        boolean escrowIsCurrent = spec.equals(candidate.escrowed());
-        escrow.recordIn(state, spec, escrowIsCurrent);
+    }
+
+    private List<String> claim(
+            TakeoverPlan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        var warnings = new ArrayList<String>();
+        try (Cluster cluster = clusters.open(plan.cluster())) {
+            // A store that is read as of an earlier time is under attack, and gets no keys.
+            if (address.time().isEmpty()) {
+                takeover.claimStore(cluster, plan, caller, progress).ifPresent(warnings::add);
+            }
+            warnings.addAll(takeover.claimHosts(cluster, plan, timeouts, caller, progress));
+        }
+        return warnings;
     }
 
     /// A manager on a kubeadm node uses that node's own etcd certificates, and cannot open the
@@ -342,12 +421,8 @@ public record ManagerRecovery(
             Candidate candidate, List<String> warnings, ProgressListener progress)
             throws IOException, InterruptedException {
         ManagerState directory = clusters.managerState();
-        try (Cluster cluster = clusters.open(candidate.spec().name());
-                var store = ClusterStore.open(stores, cluster, address.time().map(_ -> address))) {
-            EscrowArchive.Signed signed = candidate.escrow().signed();
-            Escrow escrow = store.repository().escrow();
-            long newestSequence = escrow.newest(signed.signer(), cluster.record().createdAt());
-            if (newestSequence > signed.sequence()) {
+        try (Cluster cluster = clusters.open(candidate.spec().name())) {
+            if (candidate.putBack()) {
                 warnings.add(
                         "escrow.age was replaced with an older copy; look for a newer version in"
                                 + " the store");
@@ -361,7 +436,7 @@ public record ManagerRecovery(
             }
             ClusterStatus seen = statuses.status(cluster.name(), Cluster.PROBE_TIMEOUT);
             var differences = new EscrowDifferences(cluster, seen);
-            warnings.addAll(differences.warnings(candidate.later()));
+            warnings.addAll(differences.warnings());
             ClusterSpec aligned = differences.alignedSpec();
             if (!aligned.equals(seen.spec())) {
                 cluster.write(aligned);
@@ -382,7 +457,12 @@ public record ManagerRecovery(
             Optional<ClusterStatus> status) {
         List<SpecDiff.Change> changes = SpecDiff.between(from.escrowed(), spec);
         return new Recovered(
-                spec.name(), from.escrow().signed().writtenAt(), changes, warnings, status);
+                spec.name(),
+                from.escrow().signed().writtenAt(),
+                from.takeover(),
+                changes,
+                warnings,
+                status);
     }
 
     /// Records the escrowed keys of the hosts for which this machine has no key.

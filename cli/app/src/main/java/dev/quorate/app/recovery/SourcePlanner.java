@@ -1,19 +1,16 @@
 package dev.quorate.app.recovery;
 
-import dev.quorate.OperatorException;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.snapshot.SnapshotFileService;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.channels.ClosedByInterruptException;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.function.Function;
@@ -57,25 +54,5 @@ public record SourcePlanner(
                         target, destination, Optional.of(cluster.version()), false, false),
                 options.timeouts().lock(),
                 cluster.progress());
-    }
-
-    /// Warns if the store knows a later state than this manager. Call this if no member responds
-    /// that could show that.
-    Optional<String> outdatedStateNote(InPlaceCluster cluster) throws IOException {
-        Cluster handle = cluster.handle();
-        try (var scope = cluster.options().openBackups(repositories, handle.name())) {
-            if (!scope.repository().escrow().isNewerThan(handle.state(), scope.requireSigner())) {
-                return Optional.empty();
-            }
-        } catch (ClosedByInterruptException interrupted) {
-            throw interrupted;
-        } catch (OperatorException | IOException _) {
-            // A recovery from a member or a file does not need the store.
-            return Optional.empty();
-        }
-        return Optional.of(
-                "The store has a newer escrow, so this state may be an old copy. The new members"
-                    + " get their number, settings and CAs from this state. To use the newer ones,"
-                    + " recover the manager first (dr recover-manager).");
     }
 }

@@ -99,7 +99,7 @@ public sealed interface RestorePreview {
                     contents,
                     lost,
                     point.explanation(),
-                    request.caveats(plan, source.isPresent()),
+                    request.caveats(plan, source.isPresent(), spec),
                     source.flatMap(before -> spec.map(after -> SpecDiff.between(before, after)))
                             .orElse(List.of()),
                     new Nearest(Optional.of(new Point(lineage, point.revision(), time)), next),

@@ -37,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -136,8 +137,16 @@ public record RestoreService(
                                 scope.cluster().isEmpty() && spec.backup().store().isPresent()
                                         ? spec.withStore(scope.address())
                                         : spec);
-        return new RestoredSpec(clusters, specs, scope.stores(), cluster, plan, progress)
-                .build(source);
+        ManagedSpec restored =
+                new RestoredSpec(clusters, specs, scope.stores(), cluster, plan, progress)
+                        .build(source);
+        if (source.isPresent()) {
+            return restored;
+        }
+        // The recipients of the restored backup may have been retired since.
+        List<String> newest = scope.newestRecipients();
+        boolean named = cluster.specFile().isPresent() && !restored.backup().recipients().isEmpty();
+        return named || newest.isEmpty() ? restored : restored.withRecipients(newest);
     }
 
     /// Plans a restore, or the resumption of an interrupted one.

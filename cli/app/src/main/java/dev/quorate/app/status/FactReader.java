@@ -1,7 +1,6 @@
 package dev.quorate.app.status;
 
 import dev.quorate.OperatorException;
-import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.status.model.BackupStatus;
@@ -38,7 +37,6 @@ import dev.quorate.restore.drill.LatestDrill;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -105,12 +103,11 @@ public record FactReader(
                 state.record(),
                 probe.view(),
                 backups,
-                new ClusterFacts.CertificateFacts(
-                        probe.certificates(), rotation(spec), outdatedStateCommand(spec)),
+                new ClusterFacts.CertificateFacts(probe.certificates(), rotation(spec)),
                 new ClusterFacts.StoreFacts(
                         storeProbe, inventory(spec), LatestBackup.read(state), escrow(spec)),
                 history(),
-                manager(spec),
+                manager(spec, probe.view()),
                 probe.checks(),
                 diagnosis);
     }
@@ -200,15 +197,6 @@ public record FactReader(
         }
     }
 
-    private Optional<Remedy> outdatedStateCommand(ClusterSpec spec) {
-        if (spec.backup().escrow().isEmpty() || state.store().shared()) {
-            return Optional.empty();
-        }
-        Path directory = state.directory();
-        Path quarantine = directory.resolveSibling("").resolveSibling(spec.name() + ".outdated");
-        return Optional.of(Remedy.shell("mv").with("-T", directory, quarantine));
-    }
-
     private Optional<StoreInventory> inventory(ClusterSpec spec) throws IOException {
         return StoreInventory.read(state)
                 .filter(last ->
@@ -248,7 +236,8 @@ public record FactReader(
                 DataComparison.file(state).readIfValid());
     }
 
-    private ClusterFacts.ManagerFacts manager(ClusterSpec spec) throws IOException {
+    private ClusterFacts.ManagerFacts manager(ClusterSpec spec, ClusterView view)
+            throws IOException {
         Optional<String> stateProblem = state.store().problem();
         Optional<Holder> operation =
                 stateProblem.isPresent() ? Optional.empty() : state.locks().holder(Role.OPERATION);
@@ -260,6 +249,8 @@ public record FactReader(
                 operation,
                 state.suspensions(),
                 EndpointsHook.failure(spec, state),
-                stateProblem);
+                stateProblem,
+                state.claims().compare(view),
+                state.claims().unknownSuccessor());
     }
 }

@@ -31,7 +31,7 @@ public final class IncompleteLifecycle {
     /// @param variables the environment, which may name a kubeconfig
     public static void catchUp(Cluster cluster, Map<String, String> variables)
             throws IOException, InterruptedException {
-        Nodes.catchUp(cluster, cluster.managerState().root());
+        Nodes.catchUp(cluster);
         RestoreAnnotation.catchUp(cluster, variables);
     }
 

@@ -4,6 +4,7 @@ import dev.quorate.Clock;
 import dev.quorate.ProcessorTime;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
+import dev.quorate.app.backup.ClaimService;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.ClusterConnector;
@@ -30,6 +31,10 @@ public record Ports(
         RestoreTool restoreTool,
         ProcessorTime processor,
         RandomGenerator ids) {
+    public Ports {
+        connector = connector.withPublisher(new ClaimService(stores));
+    }
+
     /// Returns the real ports. Lambdas, unlike method references, load no class until they are
     /// called.
     public static Ports system(Map<String, String> variables, InstantSource clock) {

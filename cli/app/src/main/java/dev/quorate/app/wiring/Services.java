@@ -10,6 +10,7 @@ import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.backup.ArchiveService;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.PruneService;
 import dev.quorate.app.backup.Repositories;
@@ -41,6 +42,7 @@ import dev.quorate.app.recovery.InPlaceDrivers;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.recovery.ManagerRecovery;
+import dev.quorate.app.recovery.ManagerTakeover;
 import dev.quorate.app.recovery.QuorumRecovery;
 import dev.quorate.app.recovery.QuorumStarter;
 import dev.quorate.app.recovery.SourcePlanner;
@@ -253,9 +255,14 @@ public final class Services {
                 ports.connector(),
                 ports.stores(),
                 status(),
+                takeover(),
                 address,
                 identities,
                 trusted);
+    }
+
+    public ManagerTakeover takeover() {
+        return new ManagerTakeover(new ClaimService(ports.stores()), changes(), ports.ids());
     }
 
     public MemberService members() {

@@ -72,7 +72,8 @@ class BackupResultsTest {
                         day(day),
                         List.of(),
                         new Manifest.Keyspace(
-                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                        Optional.empty());
         return new Backup(
                 manifest,
                 new SignatureStatus.Signed(signer.verifyingKey()),

@@ -56,7 +56,8 @@ public class DrillServiceTest {
                     TAKEN,
                     List.of(),
                     new Manifest.Keyspace(
-                            PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")));
+                            PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                    Optional.empty());
 
     @TempDir Path directory;
 

@@ -159,7 +159,8 @@ class RestoredSpecTest {
                                     SpecWriter.yaml(source(MANAGED)),
                                     List.of(),
                                     Map.of(),
-                                    Instant.EPOCH),
+                                    Instant.EPOCH,
+                                    Optional.empty()),
                             key);
         }
     }

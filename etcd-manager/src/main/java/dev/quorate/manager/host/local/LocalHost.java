@@ -14,6 +14,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.WalReader;
+import dev.quorate.manager.host.fence.Claimant;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ExternalCommand;
@@ -50,9 +51,22 @@ public final class LocalHost implements Hosts {
     private final WalIndexCache walIndexes = new WalIndexCache(WalReader::lastIndexIn);
     private final StartGuard guard;
     private final Quarantine quarantine;
+    private final Optional<TokenFile> tokens;
 
+    /// Opens hosts that no other manager can know.
+    ///
     /// @param stateDirectory the manager's state directory, where the start guard script is written
     public LocalHost(Path stateDirectory, InstantSource time) {
+        this(stateDirectory, time, Optional.empty());
+    }
+
+    /// Opens the hosts of a cluster, which refuse an earlier manager.
+    public LocalHost(Path stateDirectory, InstantSource time, String clusterUid, Claimant manager) {
+        this(stateDirectory, time, Optional.of(new TokenFile(clusterUid, manager)));
+    }
+
+    private LocalHost(Path stateDirectory, InstantSource time, Optional<TokenFile> tokens) {
+        this.tokens = tokens;
         this.time = time;
         this.guard = new StartGuard(stateDirectory.resolve("guard"), processes);
         this.quarantine = new Quarantine(time, processes, _ -> {});
@@ -85,7 +99,22 @@ public final class LocalHost implements Hosts {
                         : "",
                 process instanceof HostFacts.MemberProcess.None
                         && !(record instanceof MemberRecord.Absent)
-                        && readOnly(paths));
+                        && readOnly(paths),
+                Optional.empty(),
+                tokens.isPresent() ? tokens.get().read(host) : Optional.empty());
+    }
+
+    @Override
+    public void claim(HostSpec host) throws IOException {
+        if (tokens.isPresent()) {
+            tokens.get().claim(host);
+        }
+    }
+
+    /// Returns the paths for a change, after the host has admitted the manager.
+    private MemberPaths claimed(HostSpec host) throws IOException {
+        claim(host);
+        return MemberPaths.of(host);
     }
 
     /// An unreadable WAL does not mean that the host is lost. etcd reports the problem when it
@@ -162,7 +191,7 @@ public final class LocalHost implements Hosts {
     /// mistaken for lost data.
     @Override
     public void writeRecord(HostSpec host, IdentityRecord identity) throws IOException {
-        var paths = MemberPaths.of(host);
+        var paths = claimed(host);
         switch (identity.state()) {
             case PERMITTED, PLACED -> IdentityFile.permit(paths, identity);
             case STARTED -> IdentityFile.write(paths.identityRecord(), identity);
@@ -175,7 +204,7 @@ public final class LocalHost implements Hosts {
 
     @Override
     public void start(HostSpec host, LaunchSpec launch) throws IOException, InterruptedException {
-        var paths = MemberPaths.of(host);
+        var paths = claimed(host);
         awaitGuard(paths);
         if (processes.member(paths).isPresent()) {
             return;
@@ -197,7 +226,7 @@ public final class LocalHost implements Hosts {
 
     @Override
     public void stop(HostSpec host, Duration timeout) throws IOException, InterruptedException {
-        var paths = MemberPaths.of(host);
+        var paths = claimed(host);
         awaitGuard(paths);
         var member = processes.member(paths);
         if (member.isEmpty()
@@ -217,13 +246,13 @@ public final class LocalHost implements Hosts {
     @Override
     public Optional<HostPath> quarantine(HostSpec host, String reason) throws IOException {
         return quarantine
-                .quarantine(MemberPaths.of(host), reason)
+                .quarantine(claimed(host), reason)
                 .map(path -> new HostPath(path.toString()));
     }
 
     @Override
     public void installData(HostSpec host, Path preparedMember) throws IOException {
-        DataInstaller.install(MemberPaths.of(host), preparedMember);
+        DataInstaller.install(claimed(host), preparedMember);
     }
 
     @Override
@@ -251,7 +280,7 @@ public final class LocalHost implements Hosts {
 
     @Override
     public void purgeQuarantined(HostSpec host, String name) throws IOException {
-        quarantine.purge(MemberPaths.of(host), name);
+        quarantine.purge(claimed(host), name);
     }
 
     private HostFacts.MemberProcess running(MemberPaths paths) throws IOException {

@@ -24,6 +24,10 @@ record MemberPaths(Path dataDir) {
         return beside(".quorate.json");
     }
 
+    Path token(String clusterUid) {
+        return beside(".claim-" + clusterUid);
+    }
+
     Path pidFile() {
         return beside(".pid");
     }

@@ -5,12 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostScript;
 import dev.quorate.manager.host.WalReader;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -27,9 +29,9 @@ import java.util.Optional;
 /// Reads and changes etcd's data on a node of an external cluster, by running the functions of
 /// `node.sh` and of the installation's script. Every call can be repeated.
 ///
-/// @param script the name of the installation's script, such as `kubeadm.sh`
+/// @param unit the systemd unit that runs etcd; empty on a kubeadm node
 public record ExternalNode(
-        HostSpec host, Path stateRoot, String cluster, String script, Layout layout) {
+        HostSpec host, SshHost.Owner manager, Optional<String> unit, Layout layout) {
     private static final Duration CALL_MAX = Duration.ofMinutes(5);
     private static final Duration COPY_MAX = Duration.ofHours(2);
 
@@ -40,12 +42,12 @@ public record ExternalNode(
     public record Layout(String data, String wal, String owner) {}
 
     /// Opens a node whose layout is not known yet.
-    public ExternalNode(HostSpec host, Path stateRoot, String cluster, String script) {
-        this(host, stateRoot, cluster, script, new Layout("", "", ""));
+    public ExternalNode(HostSpec host, SshHost.Owner manager, Optional<String> unit) {
+        this(host, manager, unit, new Layout("", "", ""));
     }
 
     public ExternalNode with(Layout found) {
-        return new ExternalNode(host, stateRoot, cluster, script, found);
+        return new ExternalNode(host, manager, unit, found);
     }
 
     /// Returns a command for the operator to run as root on a node.
@@ -82,6 +84,34 @@ public record ExternalNode(
                         .filter(fields -> fields.length == 3)
                         .map(fields -> new Directory(fields[0], fields[1], fields[2]))
                         .toList());
+    }
+
+    /// The record is named after the etcd and not after the cluster, so that separately adopted
+    /// managers see each other.
+    private String tokenLink() {
+        return "/var/lib/quorate-etcd/claim."
+                + unit.map(name -> name.replaceFirst("\\.service$", "")).orElse("kubeadm");
+    }
+
+    /// Returns the token of the manager that has claimed the node.
+    public Optional<FencingToken> token() throws IOException, InterruptedException {
+        return FencingToken.parse(
+                run(
+                        "read the claim",
+                        List.of("recorded_token"),
+                        _ -> {},
+                        ClaimScript.CLAIM_MAX,
+                        Optional.empty()));
+    }
+
+    /// Records the manager's token, and changes nothing else.
+    public void claim() throws IOException, InterruptedException {
+        run(
+                "record this manager",
+                List.of("true"),
+                _ -> {},
+                ClaimScript.CLAIM_MAX,
+                Optional.empty());
     }
 
     public String read(String file) throws IOException, InterruptedException {
@@ -178,16 +208,24 @@ public record ExternalNode(
             Duration deadline,
             Optional<Path> output)
             throws IOException, InterruptedException {
-        var text =
-                GuardScript.resource("ssh/node.sh")
+        var claim = new ClaimScript(manager.claimant(), host);
+        String script = unit.isPresent() ? "systemd.sh" : "kubeadm.sh";
+        String text =
+                "token_link=%s\n".formatted(ShellText.quoted(tokenLink()))
+                        + claim.prefix()
+                        + GuardScript.resource("ssh/node.sh")
                         + GuardScript.resource("ssh/" + script)
                         + "\"$@\"\n";
         var arguments = new ArrayList<>(List.of(layout.data(), layout.wal(), layout.owner()));
         arguments.addAll(call);
         try {
             var result =
-                    new SshConnection(host, stateRoot, Subcommand.HOST_TRUST.on(cluster))
+                    new SshConnection(
+                                    host,
+                                    manager.stateRoot(),
+                                    Subcommand.HOST_TRUST.on(manager.cluster()))
                             .run(HostScript.of(text), arguments, payload, deadline, output);
+            claim.requireAdmitted(result);
             if (result.exitCode() != 0) {
                 var reason = result.err().strip().lines().reduce((_, last) -> last);
                 throw failed(
@@ -206,6 +244,6 @@ public record ExternalNode(
     private OperatorException failed(ErrorCode code, String action, String reason) {
         return code.error(
                 "cannot %s on node %s: %s".formatted(action, host.name(), Text.printable(reason)),
-                Subcommand.DOCTOR.on(cluster));
+                Subcommand.DOCTOR.on(manager.cluster()));
     }
 }

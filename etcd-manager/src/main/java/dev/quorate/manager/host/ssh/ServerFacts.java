@@ -9,6 +9,7 @@ import dev.quorate.manager.host.IdentityFormat;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.WalReader;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.nio.charset.StandardCharsets;
@@ -74,7 +75,8 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
                                 || free < HostFacts.QUARANTINE_BYTES_MIN),
                 Optional.of(
                         new HostFacts.Unit(
-                                (int) number("NRestarts"), drift(!stopped), number("epoch"))));
+                                (int) number("NRestarts"), drift(!stopped), number("epoch"))),
+                FencingToken.parse(value("token")));
     }
 
     MemberRecord record() {

@@ -19,6 +19,7 @@ import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.RecordRules;
+import dev.quorate.manager.host.fence.Claimant;
 import dev.quorate.manager.host.ssh.SshConnection.Result;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
@@ -84,6 +85,7 @@ public final class SshHost implements Hosts {
             String cluster,
             String clusterUid,
             Function<String, MemberFiles> certificates,
+            Claimant claimant,
             InstantSource clock) {}
 
     public SshHost(Owner owner) {
@@ -101,6 +103,14 @@ public final class SshHost implements Hosts {
     @Override
     public SshHost fenced(Fence lock) {
         return new SshHost(owner, outages, reported, Optional.of(lock));
+    }
+
+    @Override
+    public void claim(HostSpec host) throws IOException {
+        succeeded(
+                host,
+                "record this manager",
+                runFenced(host, List.of("true"), _ -> {}, ClaimScript.CLAIM_MAX));
     }
 
     @Override
@@ -431,22 +441,24 @@ public final class SshHost implements Hosts {
     }
 
     /// An epoch that a host had before this lock's first change comes from an earlier copy of the
-    /// state directory, and the lock continues above it. A later one means that another manager has
-    /// taken over.
+    /// state directory, and the lock continues above it. A later one means that another copy is in
+    /// use. The host checks the claim first, so a replaced manager never inherits an epoch.
     private Result runFenced(
             HostSpec host, List<String> call, SshConnection.Payload payload, Duration deadline)
             throws IOException {
         var stale = ErrorCode.LOCK_LOST + " ";
         inherited.compareAndSet(-1, reported.get());
+        var claim = new ClaimScript(owner.claimant(), host);
         while (true) {
             var result =
                     run(
                             host,
-                            CHANGE,
+                            claim.prefix() + CHANGE,
                             fence.map(lock -> Long.toString(lock.epoch())).orElse("-"),
                             call,
                             payload,
                             deadline);
+            claim.requireAdmitted(result);
             if (result.exitCode() != REFUSED || !result.out().startsWith(stale)) {
                 return result;
             }

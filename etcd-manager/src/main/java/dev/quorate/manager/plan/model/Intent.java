@@ -115,8 +115,15 @@ public sealed interface Intent {
     /// @param first the phase that the command begins with
     /// @param outage whether a CA is outside its validity, so that the members cannot connect to
     ///   each other
+    /// @param escrowOverride the operator's reason for changing hosts before the escrow has each
+    ///   phase
     @JsonTypeName("RotateCa")
-    record RotateCa(CaRotation.Phase first, boolean outage) implements Intent {}
+    record RotateCa(CaRotation.Phase first, boolean outage, Optional<String> escrowOverride)
+            implements Intent {
+        public RotateCa(CaRotation.Phase first, boolean outage) {
+            this(first, outage, Optional.empty());
+        }
+    }
 
     /// Restarts the members one at a time with other settings.
     ///

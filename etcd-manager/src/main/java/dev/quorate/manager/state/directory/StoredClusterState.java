@@ -38,6 +38,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -184,6 +185,10 @@ public final class StoredClusterState implements ClusterState {
         }
     }
 
+    public ClaimState claims() {
+        return new ClaimState(this);
+    }
+
     public Path pki() {
         return store.files(key(PKI));
     }
@@ -324,6 +329,14 @@ public final class StoredClusterState implements ClusterState {
     public void pruneJournal(Journal.Operation checkpoint, List<Journal.Operation> old)
             throws IOException {
         journal.prune(checkpoint, old);
+    }
+
+    /// Starts an empty journal, because the members have changed in ways that the old one lacks.
+    /// The old one is kept.
+    public void retireJournal(Instant now) throws IOException {
+        if (!store.list(key("journal")).isEmpty()) {
+            store.move(key("journal"), key("journal-until-" + now.toEpochMilli()));
+        }
     }
 
     @Override

@@ -21,12 +21,14 @@ put() {
     durable "${1%/*}"
 }
 
-# Takes the lock for changes, and rejects a manager that has lost the cluster lock. The epoch is the target of a
-# symbolic link, which can be written on a full disk.
+# Takes the lock for changes, and rejects a manager that has lost its claim or the cluster lock. The epoch is the target
+# of a symbolic link, which can be written on a full disk.
 fence() {
     directory "$state"
     exec 8>>"$state/change.lock"
     flock -w 40 8 || fail TIMED_OUT "an earlier change still holds $state/change.lock"
+    require_claim
+    record_claim
     [ "$epoch" != - ] || return 0
     accepted=$(readlink "$state/epoch.$cluster_uid") || accepted=0
     [ "$epoch" -ge "$accepted" ] || fail LOCK_LOST "$accepted"
@@ -69,7 +71,6 @@ own_data() {
 
 # write_record CONTENT PREVIOUS KIND. The manager has checked that CONTENT may replace PREVIOUS (base64).
 write_record() {
-    fence
     create_user
     if [ "$3" = permit ]; then
         lock_data
@@ -96,7 +97,6 @@ receive() {
 
 # install_binary FILE CHECKSUMS
 install_binary() {
-    fence
     directory "${1%/*}"
     receive "${1%/*}" "$2" root: 0755
     move "$incoming/${1##*/}" "$1"
@@ -108,7 +108,6 @@ require_no_data() {
 }
 
 install_data() {
-    fence
     create_user
     require_no_data
     own_data
@@ -134,12 +133,10 @@ stage_data() {
 }
 
 install_staged() {
-    fence
     move_into_place "$staged"
 }
 
 discard_staged() {
-    fence
     remove "$staged"
 }
 
@@ -168,7 +165,6 @@ record_has() {
 
 # install_certificates MEMBER, then the arguments of key_pair twice
 install_certificates() {
-    fence
     record_has member "$1" || return 0
     key_pair "$2" "$3" "$4" "$5" "$6" "$7" "$8"
     shift 8
@@ -178,7 +174,6 @@ install_certificates() {
 # start UNIT LAUNCHER GUARD ARGUMENTS, then the arguments of install_certificates. Exits with the guard's code if the
 # guard refuses.
 start() {
-    fence
     create_user
     directory "$config"
     if record_has state PERMITTED && [ ! -e "$data/member" ]; then own_data; fi
@@ -240,7 +235,6 @@ disable() {
 
 # stop SECONDS
 stop() {
-    fence
     disable
     pid=$(etcd_on "$data")
     [ -z "$pid" ] || grep -qsF "/$unit" "/proc/$pid/cgroup" || kill "$pid" || true
@@ -252,7 +246,6 @@ stop() {
 # the directory that an interrupted call has left. It belongs to root, which can still write when etcd has filled the
 # disk, and which keeps the data from the next member.
 quarantine() {
-    fence
     # A removed member exits at once, each time that systemd restarts it.
     await 2 has_exited || fail DATA_IN_USE "etcd (PID $pid) is running on $data"
     disable
@@ -295,10 +288,12 @@ quarantine() {
 }
 
 purge() {
-    fence
     [ -d "$data/$1" ] && [ ! -L "$data/$1" ] || fail NOT_FOUND "$data contains no quarantined data named '$1'"
     pid=$(etcd_on "$data/$1")
     [ -z "$pid" ] || fail DATA_IN_USE "etcd (PID $pid) is running on $data/$1"
     remove "$data/$1"
     inside "$data" durable .
 }
+
+# This precedes every call, so no function can leave it out.
+fence

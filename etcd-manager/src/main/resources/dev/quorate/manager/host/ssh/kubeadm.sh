@@ -79,7 +79,6 @@ end_processes() {
 
 # These components keep no state, and an API server would take 30 seconds to exit.
 stop_api() {
-    lock
     remove_pods kube-apiserver kube-controller-manager kube-scheduler
     # A kubelet can run for months with a configuration that it cannot start with, such as an expired certificate.
     started=$(systemctl show -p MainPID --value kubelet.service)
@@ -91,7 +90,6 @@ stop_api() {
 
 # stop_etcd PEER_URLS. A clean exit records every committed write, which an undo depends on.
 stop_etcd() {
-    lock
     remove_pods etcd
     end_processes TERM etcd_processes "$1"
 }
@@ -106,7 +104,6 @@ add_pods() {
 
 # start_etcd MANIFEST
 start_etcd() {
-    lock
     progress started
     file=$stopped/etcd.yaml
     [ -e "$file" ] || file=$manifests/etcd.yaml
@@ -119,7 +116,6 @@ start_etcd() {
 }
 
 start_api() {
-    lock
     add_pods kube-apiserver kube-controller-manager kube-scheduler
     [ ! -d "$stopped" ] || rmdir --ignore-fail-on-non-empty "$stopped"
 }
@@ -181,7 +177,6 @@ keep_copy() {
 
 # install_files QUARANTINE PATH... Moves the entries of the tar file on standard input into place, in this order.
 install_files() {
-    lock
     copies=$1
     shift
     rm -rf "$unpacked"

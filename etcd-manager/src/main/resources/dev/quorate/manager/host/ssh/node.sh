@@ -2,16 +2,25 @@
 # defines enabled, running and stop_etcd. The arguments are etcd's data directory, its separate log directory and the
 # owner of both (each may be empty), and a function with its arguments. Each function can be interrupted at any point
 # and run again.
+# shellcheck disable=SC2154 # ExternalNode.java sets the token.
 set -eu
 umask 077
 data=$1 wal=$2 owner=$3
 shift 3
 
-# The script of a killed run may still be running.
-lock() {
-    exec 8>>/run/quorate-restore.lock
-    flock -w 120 8 || refuse "an earlier change still holds /run/quorate-restore.lock"
-}
+# Every function counts as a change unless it is listed here.
+case $1 in
+    read_file | wal_head | contents | in_use | facts | free_bytes | copy_data | recorded_token | uname) ;;
+    list_manifests | readiness | pack_files | pack_standard_files | describe | other_files | version) ;;
+    *)
+        # The script of a killed run may still be running.
+        exec 8>>/run/quorate-restore.lock
+        flock -w 120 8 || refuse "an earlier change still holds /run/quorate-restore.lock"
+        require_claim
+        # An adoption alone does not claim the owner's nodes.
+        [ "${token%%:*}" = 0 ] || record_claim
+        ;;
+esac
 
 # Prints a configuration file. Like etcd and systemd, this follows links.
 read_file() {
@@ -70,7 +79,6 @@ free_bytes() {
 }
 
 discard() {
-    lock
     discard_members "$data"
     [ -z "$wal" ] || remove "$wal".quorate-staged-*
 }
@@ -87,7 +95,6 @@ stage() {
 # swap ETCD INCARNATION OLD_INCARNATION. The marked member directory is installed last. etcd would replay an old log
 # onto the restored data, so a separate log is replaced too. It stays on its disk, and the old data links to it.
 swap() {
-    lock
     staged=$data/quorate-staged-$2 log=${wal:+$wal.quorate-staged-$2}
     [ "$(read_mark "$data/member/quorate-incarnation")" != "$2" ] || return 0
     [ -d "$staged/member" ] || refuse "the restored data is missing from $data"

@@ -45,6 +45,7 @@ inspect() {
     stat -f -c 'free=%a %S' "$near/"
 
     [ -L "$enabled" ] || echo disabled=yes
+    [ ! -L "$token_link" ] || echo "token=$(readlink "$token_link")"
     [ ! -L "$state/epoch.$cluster_uid" ] || echo "epoch=$(readlink "$state/epoch.$cluster_uid")"
     [ ! -f "$config/checksums" ] || sha256sum --quiet -c "$config/checksums" 2>/dev/null | encoded edited
     if [ -z "$name" ] && [ -e "$record" ]; then

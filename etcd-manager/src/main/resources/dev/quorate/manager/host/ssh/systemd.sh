@@ -60,7 +60,6 @@ running() {
 
 # stop_etcd UNIT. Units that require etcd, such as Patroni's, keep running.
 stop_etcd() {
-    lock
     file=$(block "$1")
     [ -d "${file%/*}" ] || install -d "${file%/*}"
     cat >"$file.partial" <<EOF
@@ -80,7 +79,6 @@ EOF
 
 # start_etcd UNIT
 start_etcd() {
-    lock
     progress started
     file=$(block "$1")
     rm -f "$file"

@@ -10,6 +10,7 @@ import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.apply.EndpointsHook;
+import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.Capability;
@@ -37,10 +38,8 @@ public record ClusterFacts(
         Checks checks,
         Diagnosis diagnosis) {
 
-    /// @param outdatedStateCommand moves the state out of the way; present if an escrow could
-    ///   replace it
-    public record CertificateFacts(
-            List<Usable> all, Phase rotation, Optional<Remedy> outdatedStateCommand) {
+    /// The certificates in the state, and the progress of their rotation.
+    public record CertificateFacts(List<Usable> all, Phase rotation) {
         public CertificateFacts {
             all = List.copyOf(all);
         }
@@ -92,6 +91,8 @@ public record ClusterFacts(
     /// @param decision the daemon's last decision, which remains after it has exited
     /// @param operation the holder of the operation lock
     /// @param stateProblem why a shared state is unavailable
+    /// @param conflict present if this manager is replaced or outdated
+    /// @param unknownSuccessor the succession record that no trusted key has signed
     public record ManagerFacts(
             DaemonState daemonState,
             Optional<DaemonProcess> daemon,
@@ -100,7 +101,9 @@ public record ClusterFacts(
             Optional<Holder> operation,
             Suspensions suspensions,
             Optional<EndpointsHook.Failed> hookFailure,
-            Optional<String> stateProblem) {}
+            Optional<String> stateProblem,
+            Optional<ClaimConflict> conflict,
+            Optional<String> unknownSuccessor) {}
 
     /// The results of the checks that follow the probes of `cluster status`.
     ///

@@ -70,6 +70,8 @@ public record Condition(
     /// The finding behind a condition. Conditions are reported in this order.
     public enum Reason {
         NOT_MONITORED("NotMonitored", Type.AUTOMATION, Severity.CRITICAL),
+        MANAGER_REPLACED("ManagerReplaced", Type.AUTOMATION, Severity.CRITICAL),
+        STATE_OUTDATED("StateOutdated", Type.AUTOMATION, Severity.CRITICAL),
         MANAGER_STARVED("ManagerStarved", Type.AUTOMATION, Severity.CRITICAL),
         CERTIFICATE_INVALID("CertificateInvalid", Type.CERTIFICATES, Severity.CRITICAL),
         ACCESS_REFUSED("AccessRefused", Type.AVAILABILITY, Severity.CRITICAL),
@@ -80,6 +82,7 @@ public record Condition(
         HISTORY_FORKED("HistoryForked", Type.INTEGRITY, Severity.CRITICAL),
         MINORITY_SERVING("MinorityServing", Type.INTEGRITY, Severity.CRITICAL),
         ARCHIVE_MISMATCH("ArchiveMismatch", Type.INTEGRITY, Severity.CRITICAL),
+        UNKNOWN_SUCCESSOR("UnknownSuccessor", Type.PROTECTION, Severity.CRITICAL),
         BACKUPS_MISSING("BackupsMissing", Type.PROTECTION, Severity.CRITICAL),
         SPOOL_FULL("SpoolFull", Type.PROTECTION, Severity.CRITICAL),
         RPO_MISSED("RpoMissed", Type.PROTECTION, Severity.CRITICAL),

@@ -8,6 +8,8 @@ import dev.quorate.app.status.model.ClusterFacts.DaemonState;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.schedule.Schedule;
+import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.Capability;
 
 import java.util.ArrayList;
@@ -27,6 +29,23 @@ public final class AutomationRules {
                     AutomationRules::maintenance);
 
     private AutomationRules() {}
+
+    static Condition notCurrentManager(ClaimConflict conflict) {
+        String backups =
+                conflict.stopsBackups()
+                        ? "takes no backups, because its recipients are outdated"
+                        : "only adds backups";
+        return Condition.of(
+                        conflict.replaced() ? Reason.MANAGER_REPLACED : Reason.STATE_OUTDATED,
+                        "%s; this manager repairs nothing, and %s"
+                                .formatted(
+                                        conflict.problem(),
+                                        conflict.lacks(SettingsVersion::cas)
+                                                ? "may be unable to connect, because its CAs are"
+                                                        + " outdated"
+                                                : backups))
+                .withRemedy(conflict.remedy());
+    }
 
     static Optional<Condition> starved(ClusterFacts facts) {
         if (Availability.of(facts) != Availability.UNOBSERVED) {

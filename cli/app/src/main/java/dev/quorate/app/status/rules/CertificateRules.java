@@ -1,6 +1,5 @@
 package dev.quorate.app.status.rules;
 
-import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
@@ -9,7 +8,6 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.apply.CertificateValidity;
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -31,38 +29,31 @@ final class CertificateRules {
     private CertificateRules() {}
 
     static Optional<Condition> invalid(ClusterFacts facts) {
+        return otherAuthorities(facts).or(() -> outsideValidity(facts));
+    }
+
+    private static Optional<Condition> outsideValidity(ClusterFacts facts) {
         return CertificateValidity.check(
                         facts.spec(), facts.certificates().all(), facts.view(), facts.now())
                 .map(found ->
                         Condition.of(Reason.CERTIFICATE_INVALID, found.problem())
-                                .withRemedy(found.remedy()))
-                .or(() -> otherAuthorities(facts));
+                                .withRemedy(found.remedy()));
     }
 
-    /// Advises the escrow if the members' TLS fails although the certificates in the state are
-    /// valid. Only the escrow has CAs that are newer than the state.
+    /// Reports the members that still have the CAs that a takeover has replaced.
     private static Optional<Condition> otherAuthorities(ClusterFacts facts) {
         boolean rejected =
                 facts.view().hosts().stream()
                         .filter(host -> host.owned() && host.running())
                         .anyMatch(host -> host.probe().handshakeFailed());
-        if (!rejected || !facts.view().answers().isEmpty()) {
+        if (!rejected || facts.certificates().rotation() != Phase.FINISHING) {
             return Optional.empty();
         }
-        return facts.certificates()
-                .outdatedStateCommand()
-                .map(move ->
-                        Condition.of(
-                                        Reason.CERTIFICATE_INVALID,
-                                        "TLS connections fail: the members may use other CAs than"
-                                                + " the state has")
-                                .withRemedy(
-                                        Remedy.check(
-                                                        "check whether the state is a copy from"
-                                                                + " before a CA rotation; if it is,"
-                                                                + " stop the daemon and run:")
-                                                .then(move)
-                                                .then(ClusterRegistry.RECOVER_MANAGER)));
+        return Optional.of(
+                Condition.of(
+                                Reason.CERTIFICATE_INVALID,
+                                "TLS connections fail: not every member has the new CAs")
+                        .withRemedy(Phase.FINISHING.nextCommand(facts.name())));
     }
 
     static Optional<Condition> expiring(ClusterFacts facts) {

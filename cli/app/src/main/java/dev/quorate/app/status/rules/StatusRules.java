@@ -14,6 +14,7 @@ import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Quorum;
@@ -22,8 +23,10 @@ import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// Computes the status of a cluster from its [ClusterFacts].
@@ -42,10 +45,19 @@ public final class StatusRules {
                     .flatMap(List::stream)
                     .toList();
 
+    private static final Set<Reason> UNOBSERVED =
+            EnumSet.of(Reason.MANAGER_STARVED, Reason.MANAGER_REPLACED, Reason.STATE_OUTDATED);
+
     private StatusRules() {}
 
     /// Returns the conditions that apply, most severe first.
     public static List<Condition> conditions(ClusterFacts facts) {
+        Optional<ClaimConflict> conflict = facts.manager().conflict();
+        if (conflict.isPresent()) {
+            // The other rules would judge the cluster by an outdated spec, outdated CAs or outdated
+            // records.
+            return List.of(AutomationRules.notCurrentManager(conflict.get()));
+        }
         return RULES.stream()
                 .flatMap(rule -> rule.apply(facts).stream())
                 .map(condition -> condition.withRemedy(remedy(facts, condition)))
@@ -53,9 +65,10 @@ public final class StatusRules {
                 .toList();
     }
 
-    /// Returns whether the probes show an outage, as opposed to a manager that is too slow.
+    /// Returns whether the probes show an outage, as opposed to a manager that is too slow or not
+    /// current.
     public static boolean observed(List<Condition> conditions) {
-        return conditions.stream().noneMatch(each -> each.reason() == Reason.MANAGER_STARVED);
+        return conditions.stream().noneMatch(each -> UNOBSERVED.contains(each.reason()));
     }
 
     /// Withholds a remedy that cannot work before another condition has ended.

@@ -10,6 +10,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.SecondaryReport;
+import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
 public final class StoreRules {
     static final List<Rule> ALL =
             List.of(
+                    Rule.single(StoreRules::unknownSuccessor),
                     Rule.single(StoreRules::probe),
                     Rule.single(StoreRules::objectsMissing),
                     Rule.single(StoreRules::objectsUnreadable),
@@ -41,6 +43,15 @@ public final class StoreRules {
     private static final Duration OUTAGE_MAX = Duration.ofMinutes(2);
 
     private StoreRules() {}
+
+    static Optional<Condition> unknownSuccessor(ClusterFacts facts) {
+        return facts.manager()
+                .unknownSuccessor()
+                .map(object -> FencedStore.unknownSuccessor(facts.name(), object))
+                .map(error ->
+                        Condition.of(Reason.UNKNOWN_SUCCESSOR, error.problem())
+                                .withRemedy(error.remedy()));
+    }
 
     static Optional<Condition> probe(ClusterFacts facts) {
         Optional<Condition> found = facts.store().probe();

@@ -1,0 +1,173 @@
+package dev.quorate.app.backup;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
+import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.ClaimState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+/// Exchanges tokens between a manager, its backup store and its hosts. A store that does not
+// respond delays each call by at most 15 seconds, and fails none.
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+public record ClaimService(StoreOpener stores) implements ClusterConnector.Publisher {
+    private static final Duration STORE_TIMEOUT = Duration.ofSeconds(15);
+
+    /// Each attempt is an SSH login.
+    private static final Duration NODE_RETRY = Duration.ofMinutes(1);
+
+    /// The last attempt to record a token on all hosts.
+    record HostAttempt(int format, FencingToken token, Instant at, boolean complete) {
+        static StateRecord<HostAttempt> file(StoredClusterState state) {
+            return state.record("claimed-hosts.json", HostAttempt.class);
+        }
+    }
+
+    /// Uses the repository in the configured store.
+    public interface StoreCall<T> {
+        T on(BackupRepository repository) throws IOException, InterruptedException;
+    }
+
+    /// @throws OperatorException if the call fails or takes too long
+    public <T> T callStore(Cluster cluster, StoreCall<T> call) throws InterruptedException {
+        var task =
+                new FutureTask<T>(() -> {
+                    try (var store = ClusterStore.open(stores, cluster)) {
+                        return call.on(store.repository());
+                    }
+                });
+        // The thread is never joined, because a disk may hang.
+        Thread.startVirtualThread(task);
+        try {
+            return task.get(STORE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException failed) {
+            throw Errors.toOperatorException(Objects.requireNonNull(failed.getCause()));
+        } catch (TimeoutException _) {
+            throw ErrorCode.STORE_UNREACHABLE.error(
+                    "the backup store did not respond in time",
+                    Subcommand.DOCTOR.on(cluster.name()));
+        } finally {
+            task.cancel(true);
+        }
+    }
+
+    /// Returns whether the store has, or should have, anything of this cluster. Its folder is not
+    /// created just for a token.
+    public static boolean usesStore(StoredClusterState state, ClusterSpec spec) throws IOException {
+        // A manager that gives a cluster up must not replace the escrow of one that continues it.
+        ClusterRecord.State lifecycle = state.record().state();
+        if (lifecycle != ClusterRecord.State.ACTIVE && lifecycle != ClusterRecord.State.RESTORING) {
+            return false;
+        }
+        return !spec.backup().escrow().isEmpty() || state.claims().published().isPresent();
+    }
+
+    @Override
+    public Optional<String> publish(Cluster cluster) throws IOException, InterruptedException {
+        if (!usesStore(cluster.state(), cluster.spec())) {
+            return Optional.empty();
+        }
+        try {
+            return callStore(
+                    cluster,
+                    repository -> {
+                        repository.requireOwner(
+                                cluster.record().uid(), cluster.pki().signer().verifyingKey());
+                        return repository.publishSettings(cluster, true);
+                    });
+        } catch (OperatorException failed) {
+            return Optional.of(failed.problem());
+        }
+    }
+
+    /// Compares with the store before a change is planned. The hosts are compared when they are
+    /// observed.
+    ///
+    /// @throws OperatorException if this manager is replaced or outdated
+    public void requireCurrent(Cluster cluster, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ClaimState claims = cluster.state().claims();
+        claims.requireCurrent();
+        if (mayHaveFolder(cluster)) {
+            try (var _ = progress.task("Comparing this state with the backup store")) {
+                var _ =
+                        callStore(
+                                cluster,
+                                repository ->
+                                        repository.compareManager(
+                                                cluster, repository.catalog().backups()));
+            } catch (OperatorException failed) {
+                progress.remark(
+                        "this state could not be compared with the backup store: "
+                                + failed.problem());
+            }
+        }
+        claims.requireCurrent();
+    }
+
+    private static boolean mayHaveFolder(Cluster cluster) throws IOException {
+        return cluster.spec().backup().store().isPresent()
+                || cluster.state().claims().published().isPresent();
+    }
+
+    /// Records the token on all hosts, and returns those that are left for later.
+    public static List<HostClaims.Reply> claimHosts(Cluster cluster)
+            throws IOException, InterruptedException {
+        FencingToken token = cluster.state().claims().current().token();
+        List<HostClaims.Reply> failed = cluster.hostClaims(cluster.spec()).claim();
+        HostAttempt.file(cluster.state())
+                .write(new HostAttempt(1, token, cluster.clock().instant(), failed.isEmpty()));
+        return failed;
+    }
+
+    /// Returns whether the hosts have yet to be sent the token. A managed host that has missed it
+    /// is claimed when it is next observed.
+    ///
+    /// @param now present in the daemon, which tries again the nodes of an adopted cluster
+    static boolean hostsAreDue(StoredClusterState state, ClusterSpec spec, Optional<Instant> now)
+            throws IOException {
+        if (spec.accessibleHosts().isEmpty()
+                || state.record().state() != ClusterRecord.State.ACTIVE) {
+            return false;
+        }
+        FencingToken token = state.claims().current().token();
+        boolean managed = spec.can(Capability.PROVISION);
+        boolean news =
+                token.claim().replaces(Claim.FIRST) || (managed && token.settings().number() > 1);
+        if (!news || state.claims().casAwaitEscrow(spec) || (managed && now.isPresent())) {
+            return false;
+        }
+        Optional<HostAttempt> last =
+                HostAttempt.file(state)
+                        .readIfValid()
+                        .filter(attempt -> attempt.token().equals(token));
+        if (last.isEmpty()) {
+            return true;
+        }
+        return now.isPresent()
+                && !last.get().complete()
+                && Duration.between(last.get().at(), now.get()).abs().compareTo(NODE_RETRY) > 0;
+    }
+}

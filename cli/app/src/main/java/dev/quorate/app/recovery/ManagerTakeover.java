@@ -1,0 +1,233 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClaimService;
+import dev.quorate.app.cluster.ChangePlan;
+/// Makes this manager the only one that may change a cluster. It needs no majority and no store.
+// [ManagerRecovery] takes the same steps with a state from the escrow.
+///
+/// [#plan] changes nothing:
+///
+/// 1. Read the tokens in the store and on the hosts, and take a newer signed spec from the store.
+/// 2. Refuse if there are newer settings that are not available, unless the operator overrides
+// that.
+///
+/// [#apply] then takes over:
+///
+/// 3. Write the spec. If the members trust CAs that the state lacks, replace the state's CAs,
+// because they were retired.
+/// 4. Raise the claim above all tokens. **This is the point of no return:** any later command and
+// the daemon send the new claim.
+/// 5. Replace a signing key that has an unknown successor.
+/// 6. Record the claim in the store and on the hosts. Those that are unreachable get it later.
+/// 7. With new CAs, give each member new certificates, and restart it.
+import dev.quorate.app.cluster.ChangeService;
+import dev.quorate.app.cluster.Timeouts;
+import dev.quorate.backup.format.WriterId;
+import dev.quorate.certs.CaRotation;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.directory.ClaimState;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+public record ManagerTakeover(ClaimService claims, ChangeService changes, RandomGenerator ids) {
+    /// @param override the operator's reason for going back to older settings
+    public TakeoverPlan plan(Cluster cluster, Optional<String> override, ProgressListener progress)
+            throws IOException, InterruptedException {
+        Clusters.requireNotDestroyed(cluster);
+        ClaimRecord own = cluster.state().claims().current();
+        ClusterSpec known = cluster.spec();
+        try (var _ = progress.task("Comparing this state with the backup store and the hosts")) {
+            TakeoverEvidence stored = readStore(cluster);
+            ClusterSpec spec =
+                    cluster.state()
+                            .onThisMachine(stored.newestSpec(own, known, cluster.managerState()));
+            TakeoverEvidence evidence =
+                    stored.withHosts(cluster.hostClaims(spec).read()).withKnown(cluster.state());
+            var plan = TakeoverPlan.of(own, known, spec, evidence);
+            // This lets the suggested recovery replace the state.
+            var _ = cluster.state().claims().compare(evidence.tokens());
+            plan.requireAllowed(override, "this state", newerSource(spec));
+            return plan;
+        }
+    }
+
+    private static Remedy newerSource(ClusterSpec spec) {
+        if (spec.backup().escrow().isEmpty()) {
+            return Remedy.check(
+                    "use the manager or the copy of the state that has the newer settings");
+        }
+        return ClaimConflict.recovery(spec.name());
+    }
+
+    private TakeoverEvidence readStore(Cluster cluster) throws InterruptedException {
+        try {
+            return claims.callStore(
+                    cluster,
+                    repository ->
+                            TakeoverEvidence.inStore(
+                                    repository,
+                                    cluster.pki().signer().verifyingKey(),
+                                    cluster.record().uid()));
+        } catch (OperatorException failed) {
+            return TakeoverEvidence.withoutStore(failed.problem());
+        }
+    }
+
+    /// Returns warnings about what is left to do.
+    ///
+    /// @param command is recorded in the history, with the override
+    public List<String> apply(
+            Cluster cluster,
+            TakeoverPlan plan,
+            String command,
+            Timeouts timeouts,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var _ = cluster.lockForHandover(command, caller.user(), timeouts.lock())) {
+            if (!cluster.state().claims().current().token().equals(plan.inputs().own().token())) {
+                throw ErrorCode.CONFLICT.error(
+                        "the settings of cluster \"%s\" changed after this plan was made"
+                                .formatted(cluster.name()),
+                        Remedy.repeat());
+            }
+            cluster.managerState().sharing().requireSafe(plan.inputs().spec());
+            raiseClaim(cluster.state(), plan, cluster.clock().instant()); // The point of no return.
+        }
+        cluster.state()
+                .append(
+                        ClusterEvent.of(
+                                cluster.clock().instant(), "takeover", command, caller.user()));
+        var warnings = new ArrayList<String>();
+        claimStore(cluster, plan, caller, progress).ifPresent(warnings::add);
+        warnings.addAll(claimHosts(cluster, plan, timeouts, caller, progress));
+        return warnings;
+    }
+
+    /// Takes steps 3 and 4.
+    void raiseClaim(StoredClusterState state, TakeoverPlan plan, Instant now) throws IOException {
+        ClusterSpec spec = plan.inputs().spec();
+        if (plan.inputs().outdated()) {
+            // Its etcd versions and unfinished operations would undo later changes.
+            state.retireJournal(now);
+        }
+        if (!plan.changes().isEmpty()) {
+            state.write(spec);
+        }
+        if (plan.newCas()) {
+            ClusterSpec.TlsSettings tls = spec.requireManaged().tls();
+            state.openPki()
+                    .rotation()
+                    .replaceRetired(
+                            spec.name(),
+                            new ClusterPki.Validity(tls.caValidity(), tls.leafValidity()),
+                            now);
+        }
+        Optional<ObservedToken> stored =
+                plan.inputs().tokens().stream()
+                        .filter(seen -> seen.source().equals(ObservedToken.STORE))
+                        .findFirst();
+        if (stored.isPresent()) {
+            // A copy from before the first backup does not know that the store must be claimed.
+            state.claims().recordPublished(stored.get().token());
+        }
+        state.claims().raise(plan.inputs().tokens(), ids, WriterId.hostName());
+    }
+
+    /// Takes step 5, and step 6 for the store. Returns a warning if the store is left for later.
+    Optional<String> claimStore(
+            Cluster cluster, TakeoverPlan plan, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        // ROTATE
+        return claims.publish(cluster)
+                .map(problem ->
+                        "the backup store accepts the earlier manager until this one reaches it: "
+                                + problem);
+    }
+
+    /// Takes step 6 for the hosts, and step 7. Returns warnings about what is left to do.
+    List<String> claimHosts(
+            Cluster cluster,
+            TakeoverPlan plan,
+            Timeouts timeouts,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        var warnings = new ArrayList<String>();
+        try (var _ = progress.task("Claiming the hosts")) {
+            ClaimService.claimHosts(cluster).forEach(failed -> warnings.add(failed.unclaimed()));
+        }
+        if (plan.newCas()) {
+            installCas(cluster.name(), timeouts, caller, progress).ifPresent(warnings::add);
+        }
+        return warnings;
+    }
+
+    private Optional<String> installCas(
+            String name, Timeouts timeouts, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        String command = Subcommand.CERTS_ROTATE_CA_FINISH.text() + " -c " + name;
+        // An earlier handle may have loaded the retired CAs.
+        try (Cluster cluster = changes.clusters().open(name)) {
+            ChangePlan finish =
+                    changes.plan(
+                            cluster,
+                            new Intent.RotateCa(CaRotation.Phase.SWITCHING, true),
+                            command);
+            var _ = changes.apply(finish, timeouts, caller, progress);
+            return Optional.empty();
+        } catch (OperatorException failed) {
+            return Optional.of("not every member has the new CAs yet: " + failed.problem());
+        }
+    }
+
+    /// Returns whether another manager has, or says that it has, taken over a managed cluster.
+    public boolean mayRetire(Cluster cluster) throws IOException, InterruptedException {
+        if (!cluster.can(Capability.PROVISION)) {
+            return false;
+        }
+        ClaimState state = cluster.state().claims();
+        if (state.conflict().isPresent() || state.unknownSuccessor().isPresent()) {
+            return true;
+        }
+        return state.compare(
+                        readStore(cluster)
+                                .withHosts(cluster.hostClaims(cluster.spec()).read())
+                                .tokens())
+                .isPresent();
+    }
+
+    /// Moves a cluster's state out of use, and returns its new directory. No host and no store is
+    /// changed.
+    public Path retire(Cluster cluster) throws IOException {
+        return retire(cluster.managerState(), cluster.state(), cluster.clock().instant());
+    }
+
+    static Path retire(ManagerState directory, StoredClusterState state, Instant now)
+            throws IOException {
+        return directory.retire(state.name(), state.record().uid() + "-" + now.toEpochMilli());
+    }
+}

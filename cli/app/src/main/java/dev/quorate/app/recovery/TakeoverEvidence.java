@@ -1,0 +1,88 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.StoreClaims;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.host.fence.ClaimRecord;
+/// What the hosts and the store say about the other managers of a cluster.
+///
+/// @param spec the newest signed spec in the store
+/// @param unknownSuccessor whether an untrusted key claims to have replaced the signing key
+/// @param notCompared each source that could not be read, with the cause
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+record TakeoverEvidence(
+        List<ObservedToken> tokens,
+        Optional<StoreClaims.Stored> spec,
+        boolean unknownSuccessor,
+        List<String> notCompared) {
+    static TakeoverEvidence inStore(BackupRepository repository, VerifyingKey key, String uid)
+            throws IOException {
+        StoreClaims claims = repository.claims(key, uid);
+        return new TakeoverEvidence(
+                claims.newestToken().map(ObservedToken::inStore).stream().toList(),
+                claims.newestSpec(),
+                repository.successions().replacement(key).isPresent(),
+                List.of());
+    }
+
+    static TakeoverEvidence withoutStore(String problem) {
+        return new TakeoverEvidence(
+                List.of(), Optional.empty(), false, List.of(ObservedToken.STORE + ": " + problem));
+    }
+
+    TakeoverEvidence withHosts(List<HostClaims.Reply> replies) {
+        var missing = new ArrayList<>(notCompared);
+        for (HostClaims.Reply reply : replies) {
+            reply.problem()
+                    .ifPresent(
+                            problem -> missing.add("host %s: %s".formatted(reply.host(), problem)));
+        }
+        return new TakeoverEvidence(tokens, spec, unknownSuccessor, missing)
+                .withTokens(HostClaims.tokens(replies));
+    }
+
+    /// Adds what a state has seen earlier, which may be unreachable now.
+    TakeoverEvidence withKnown(StoredClusterState state) throws IOException {
+        return withTokens(state.claims().conflict().map(ClaimConflict::tokens).orElse(List.of()));
+    }
+
+    private TakeoverEvidence withTokens(List<ObservedToken> more) {
+        return new TakeoverEvidence(
+                Stream.concat(tokens.stream(), more.stream()).toList(),
+                spec,
+                unknownSuccessor,
+                notCompared);
+    }
+
+    /// Returns the stored spec if it follows the manager's settings.
+    Optional<StoreClaims.Stored> specAfter(ClaimRecord own) {
+        return spec.filter(stored ->
+                !own.descendsFrom(stored.token().settings())
+                        && FencingToken.ORDER.compare(stored.token(), own.token()) >= 0);
+    }
+
+    /// Returns the spec with which the manager continues. The store has no hooks, so they are kept.
+    ClusterSpec newestSpec(ClaimRecord own, ClusterSpec known, ManagerState directory) {
+        return specAfter(own)
+                .map(stored ->
+                        new SpecReader(directory.store())
+                                .readStored("claim.json", stored.spec())
+                                .orThrow()
+                                .withEndpointsHook(known.endpointsHook()))
+                .orElse(known);
+    }
+}

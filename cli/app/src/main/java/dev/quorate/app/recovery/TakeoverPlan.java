@@ -1,0 +1,106 @@
+package dev.quorate.app.recovery;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.host.fence.ClaimRecord;
+/// How a manager takes over a cluster, from its existing state or from an escrow. Planning changes
+// nothing.
+///
+/// @param changes how the spec differs from that of the state or the escrow
+/// @param recipients for whom new backups are encrypted; empty if they are not
+/// @param notCompared each source that could not be read, with the cause
+/// @param abandoned the newer settings that are not available, so that the takeover needs an
+// override
+/// @param newCas whether the members trust CAs that are not available
+/// @param newSigningKey whether another key has replaced the signing key
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
+
+import java.util.List;
+import java.util.Optional;
+
+public record TakeoverPlan(
+        String cluster,
+        List<SpecDiff.Change> changes,
+        List<String> recipients,
+        List<String> escrowRecipients,
+        List<String> notCompared,
+        Optional<String> abandoned,
+        boolean newCas,
+        boolean newSigningKey,
+        @JsonIgnore Inputs inputs) {
+    /// @param outdated whether any token has settings that the state lacked
+    public record Inputs(
+            ClaimRecord own, ClusterSpec spec, List<ObservedToken> tokens, boolean outdated) {}
+
+    /// @param known the spec of `own`
+    /// @param spec the result of [TakeoverEvidence#newestSpec]
+    static TakeoverPlan of(
+            ClaimRecord own, ClusterSpec known, ClusterSpec spec, TakeoverEvidence evidence) {
+        List<ObservedToken> newer = unknownTo(own, evidence.tokens());
+        ClaimRecord updated = withStoredSpec(own, evidence);
+        List<ObservedToken> unavailable = unknownTo(updated, newer);
+        Optional<String> abandoned = Optional.empty();
+        boolean newCas = false;
+        if (!unavailable.isEmpty()) {
+            var conflict = new ClaimConflict(spec.name(), updated, unavailable, false);
+            abandoned = Optional.of(conflict.missingSettings());
+            newCas =
+                    spec.can(Capability.ISSUE_CERTIFICATES) && conflict.lacks(SettingsVersion::cas);
+        } else if (evidence.unknownSuccessor()) {
+            abandoned = Optional.of("an unknown key claims to have replaced the signing key");
+        }
+        return new TakeoverPlan(
+                spec.name(),
+                SpecDiff.between(known, spec),
+                spec.backup().recipients(),
+                spec.backup().escrow(),
+                evidence.notCompared(),
+                abandoned,
+                newCas,
+                evidence.unknownSuccessor(),
+                new Inputs(own, spec, evidence.tokens(), !newer.isEmpty()));
+    }
+
+    private static List<ObservedToken> unknownTo(ClaimRecord record, List<ObservedToken> tokens) {
+        return tokens.stream()
+                .filter(seen -> !record.descendsFrom(seen.token().settings()))
+                .toList();
+    }
+
+    /// A signed spec brings the state up to its version, unless the CAs have changed too.
+    private static ClaimRecord withStoredSpec(ClaimRecord own, TakeoverEvidence evidence) {
+        return evidence.specAfter(own)
+                .map(stored -> stored.token().settings())
+                .filter(settings -> settings.cas().equals(own.settings().cas()))
+                .map(settings -> new ClaimRecord(own.claim(), List.of(settings), ""))
+                .orElse(own);
+    }
+
+    /// @param source `this state` or `the escrow`
+    /// @param newerSource the way to get the newer settings
+    /// @throws OperatorException if the takeover would go back, and the operator has not asked for
+    ///   that
+    void requireAllowed(Optional<String> override, String source, Remedy newerSource) {
+        if (abandoned.isEmpty() || override.isPresent()) {
+            return;
+        }
+        String effect =
+                newCas
+                        ? "issues new CAs, so every client needs a new certificate"
+                        : "goes back to the settings of " + source;
+        Remedy goBack =
+                Remedy.repeat()
+                        .with("--override", ClaimConflict.OVERRIDE, "--reason", "REASON")
+                        .comment("only if the newer settings are lost; " + effect);
+        throw ErrorCode.STATE_OUTDATED.error(
+                "%s of cluster \"%s\" is outdated: %s".formatted(source, cluster, abandoned.get()),
+                newerSource.then(goBack));
+    }
+}

@@ -1,0 +1,136 @@
+package dev.quorate.cli.cluster;
+
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.Text;
+import dev.quorate.app.recovery.ManagerTakeover;
+import dev.quorate.app.recovery.TakeoverPlan;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.ClusterArgument;
+import dev.quorate.cli.option.OverrideOptions;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.spec.codec.SpecDiff;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+/// Implements `quorate cluster take-over`.
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+@Command(
+        name = "take-over",
+        description = {
+            "Make this machine the manager of a cluster, with its existing state",
+            "The hosts and the backup store then refuse changes from any other manager. Needs no"
+                    + " majority and no store; what is unreachable is claimed when it returns.",
+            "An outdated state takes the newer spec from the store. If other settings are newer,"
+                    + " the command needs --override newer-settings, and replaces CAs that were"
+                    + " retired."
+        },
+        footer = {
+            "  quorate cluster take-over -c prod --dry-run",
+            "  quorate cluster take-over -c prod --confirm prod"
+        })
+public final class ClusterTakeOverCommand extends ChangeCommand {
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description = "Confirm by repeating the cluster's name.")
+    private @Nullable String confirm;
+
+    @Mixin private ClusterArgument option;
+    @Mixin private OverrideOptions override;
+
+    private record Result(boolean dryRun, TakeoverPlan takeover, List<String> warnings) {}
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Optional<String> reason = override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine());
+        Terminal terminal = terminal();
+        ManagerTakeover service = services().takeover();
+        try (Cluster cluster = clusters().open(option.required())) {
+            TakeoverPlan plan = service.plan(cluster, reason, terminal);
+            printPlan(terminal, plan);
+            if (change.dryRun) {
+                terminal.print(
+                        new Result(true, plan, List.of()),
+                        output.format,
+                        _ -> terminal.data("Nothing was changed."));
+                return ExitCode.DONE;
+            }
+            terminal.confirmByName(change, confirm, cluster.name(), consequence(plan));
+            List<String> warnings =
+                    service.apply(
+                            cluster,
+                            plan,
+                            terminal.arguments(),
+                            change.timeouts(),
+                            caller(),
+                            terminal);
+            warnings.forEach(warning -> terminal.warning(Text.printable(warning)));
+            terminal.print(
+                    new Result(false, plan, warnings),
+                    output.format,
+                    _ -> terminal.data(subject(cluster) + " is now managed from this machine"));
+            terminal.next(afterNewCas(plan).then(Subcommand.CLUSTER_STATUS.on(cluster.name())));
+            return warnings.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+        }
+    }
+
+    /// Shows a takeover before anything is uploaded.
+    public static void printPlan(Terminal terminal, TakeoverPlan plan) {
+        terminal.note("Cluster    " + plan.cluster());
+        terminal.note("Backups    " + encryption(plan.recipients(), "NOT encrypted"));
+        terminal.note("Escrow     " + encryption(plan.escrowRecipients(), "none"));
+        plan.changes()
+                .forEach(change ->
+                        terminal.note(
+                                "Spec       "
+                                        + new SpecDiff.Change(
+                                                change.field(),
+                                                change.before(),
+                                                change.after(),
+                                                false)));
+        plan.notCompared()
+                .forEach(source -> terminal.warning("not compared with " + Text.printable(source)));
+        plan.abandoned()
+                .ifPresent(newer -> terminal.warning("this abandons newer settings: " + newer));
+        if (plan.newCas()) {
+            terminal.warning(
+                    "the cluster gets new CAs, and all members restart with etcd %s; clients fail until they have new certificates"
+                            .formatted(plan.inputs().spec().requireManaged().version()));
+        }
+        if (plan.newSigningKey()) {
+            terminal.warning(
+                    "the cluster gets a new signing key, which does not cover the other manager's"
+                            + " backups");
+        }
+    }
+
+    private static String encryption(List<String> recipients, String without) {
+        return recipients.isEmpty() ? without : "encrypted for " + String.join(", ", recipients);
+    }
+
+    public static String consequence(TakeoverPlan plan) {
+        return "No other manager will be able to change cluster \"%s\".".formatted(plan.cluster());
+    }
+
+    /// Returns what the clients need if the CAs were replaced.
+    public static Remedy afterNewCas(TakeoverPlan plan) {
+        if (!plan.newCas()) {
+            return Remedy.NONE;
+        }
+        return Subcommand.CERTS_ISSUE
+                .on(plan.cluster())
+                .with("NAME", "--out", "DIR")
+                .comment("for every client");
+    }
+}

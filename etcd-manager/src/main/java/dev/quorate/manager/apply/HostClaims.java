@@ -1,0 +1,101 @@
+package dev.quorate.manager.apply;
+
+import dev.quorate.OperatorException;
+import dev.quorate.manager.host.Host;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.host.ssh.SshHost;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+
+import java.io.IOException;
+/// Reads and writes the tokens on all hosts of a managed or adopted cluster at once. A host that
+// fails does not stop the others.
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+public record HostClaims(
+        ClusterSpec spec,
+        List<HostSpec> targets,
+        SshHost.Owner manager,
+        Host hosts,
+        FanOut fanOut) {
+    private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
+
+    /// @param token empty if the host has none, or if there is a problem
+    public record Reply(String host, Optional<ObservedToken> token, Optional<String> problem) {
+        /// Describes a failure of [HostClaims#claim].
+        public String unclaimed() {
+            return "host %s accepts the earlier manager until this one reaches it: %s"
+                    .formatted(host, problem.orElseThrow());
+        }
+    }
+
+    private interface Call {
+        Optional<FencingToken> on(HostSpec host) throws IOException, InterruptedException;
+    }
+
+    /// Changes nothing.
+    public List<Reply> read() throws InterruptedException {
+        return onAll(host ->
+                switch (spec) {
+                    case AdoptedSpec adopted -> node(adopted, host).token();
+                    case ManagedSpec _ ->
+                            hosts.inspect(host, INSPECTION_MAX)
+                                    .orElseThrow(
+                                            () -> new IOException("the disk is not responding"))
+                                    .token();
+                });
+    }
+
+    /// Records the manager's token, and returns the hosts on which that failed.
+    public List<Reply> claim() throws InterruptedException {
+        List<Reply> replies =
+                onAll(host -> {
+                    switch (spec) {
+                        case AdoptedSpec adopted -> node(adopted, host).claim();
+                        case ManagedSpec _ -> hosts.claim(host);
+                    }
+                    return Optional.empty();
+                });
+        return replies.stream().filter(reply -> reply.problem().isPresent()).toList();
+    }
+
+    public static List<ObservedToken> tokens(List<Reply> replies) {
+        return replies.stream().flatMap(reply -> reply.token().stream()).toList();
+    }
+
+    private ExternalNode node(AdoptedSpec adopted, HostSpec host) {
+        return new ExternalNode(host, manager, adopted.access().systemdUnit());
+    }
+
+    private List<Reply> onAll(Call call) throws InterruptedException {
+        List<Reply> replies = fanOut.map(targets, host -> ask(host, call));
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        return replies;
+    }
+
+    private static Reply ask(HostSpec host, Call call) {
+        try {
+            return new Reply(
+                    host.name(),
+                    call.on(host).map(token -> ObservedToken.onHost(host.name(), token)),
+                    Optional.empty());
+        } catch (IOException | OperatorException failed) {
+            return new Reply(
+                    host.name(),
+                    Optional.empty(),
+                    Optional.of(String.valueOf(failed.getMessage())));
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return new Reply(host.name(), Optional.empty(), Optional.of("interrupted"));
+        }
+    }
+}

@@ -1,0 +1,6 @@
+/// The claims and settings versions by which hosts and stores tell the current manager from an
+/// earlier one.
+@NullMarked
+package dev.quorate.manager.host.fence;
+
+import org.jspecify.annotations.NullMarked;

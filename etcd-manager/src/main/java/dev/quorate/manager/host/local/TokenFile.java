@@ -1,0 +1,53 @@
+package dev.quorate.manager.host.local;
+
+import dev.quorate.OperatorException;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.fence.Claimant;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.spec.HostSpec;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.channels.ClosedByInterruptException;
+/// Keeps the token of a cluster's manager next to a data directory on this machine.
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+record TokenFile(String clusterUid, Claimant manager) {
+    private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
+
+    Optional<FencingToken> read(HostSpec host) throws IOException {
+        Path file = MemberPaths.of(host).token(clusterUid);
+        if (!Files.exists(file)) {
+            return Optional.empty();
+        }
+        return FencingToken.parse(Files.readString(file, StandardCharsets.ISO_8859_1));
+    }
+
+    /// @throws OperatorException if the manager does not admit the recorded token
+    void claim(HostSpec host) throws IOException {
+        Optional<FencingToken> recorded = read(host);
+        if (recorded.isPresent()) {
+            manager.require(ObservedToken.onHost(host.name(), recorded.get()));
+        }
+        FencingToken own = manager.current().token();
+        MemberPaths paths = MemberPaths.of(host);
+        if (recorded.equals(Optional.of(own)) || !Files.isDirectory(paths.parent())) {
+            return;
+        }
+        try {
+            DurableFiles.replace(
+                    paths.token(clusterUid), own.text().getBytes(StandardCharsets.ISO_8859_1));
+        } catch (ClosedByInterruptException interrupted) {
+            throw interrupted;
+        } catch (IOException | OperatorException failed) {
+            // A member must be stoppable on a full or read-only disk.
+            LOG.debug("cannot record the claim on host {}", host.name(), failed);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package dev.quorate.manager.host.ssh;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.manager.host.GuardScript;
+import dev.quorate.manager.host.HostScript;
+import dev.quorate.manager.host.fence.Claimant;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.spec.HostSpec;
+
+import java.io.IOException;
+/// Sends a manager's token with a script, and interprets the refusal of `claim.sh`.
+import java.time.Duration;
+import java.util.Optional;
+
+record ClaimScript(Claimant manager, HostSpec host) {
+    /// Only a token is written, so a dead host must not delay a command for long.
+    static final Duration CLAIM_MAX = Duration.ofSeconds(15);
+
+    private static final String FUNCTIONS =
+            HostScript.compact(GuardScript.resource("ssh/claim.sh"));
+    private static final String REFUSAL = "NOT_ADMITTED ";
+
+    /// Returns the text that must precede a script that makes changes.
+    String prefix() throws IOException {
+        return manager.current().shellVariables() + FUNCTIONS;
+    }
+
+    /// @throws OperatorException if the host has refused the token
+    void requireAdmitted(SshConnection.Result result) throws IOException {
+        if (result.exitCode() == 0 || !result.out().startsWith(REFUSAL)) {
+            return;
+        }
+        Optional<FencingToken> recorded =
+                FencingToken.parse(result.out().substring(REFUSAL.length()).strip());
+        if (recorded.isPresent()) {
+            manager.require(ObservedToken.onHost(host.name(), recorded.get()));
+        }
+        throw ErrorCode.CONFLICT.error(
+                "host %s rejected a change because the settings have just changed"
+                        .formatted(host.name()),
+                "The change was not made.",
+                Remedy.repeat());
+    }
+}

@@ -1,0 +1,58 @@
+package dev.quorate.manager.state.directory;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+/// Derives a settings version from the files in a cluster's state, so that no change can bypass it.
+
+import dev.quorate.io.Sha256;
+import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.TreeSet;
+
+record SettingsFiles(StoredClusterState state) {
+    private static final int ID_LENGTH = 6;
+
+    /// Returns a digest of the spec, the CAs, the phase of their rotation and the signing key.
+    String digest() throws IOException {
+        MessageDigest digest = Sha256.newDigest();
+        digest.update(Files.readAllBytes(state.specFile()));
+        for (Path file : state.openPki().settingsFiles()) {
+            if (Files.exists(file)) {
+                digest.update(Files.readAllBytes(file));
+            }
+        }
+        return Sha256.of(digest).hex();
+    }
+
+    ClusterSpec spec() throws IOException {
+        return new SpecReader(state.directory()).readStored(state.specFile()).orThrow();
+    }
+
+    /// @param origin distinguishes this version from others with the same number
+    SettingsVersion version(long number, String origin) throws IOException {
+        ClusterSpec spec = spec();
+        List<String> cas =
+                spec.can(Capability.ISSUE_CERTIFICATES)
+                        ? state.openPki().rotation().trustedSerialNumbers()
+                        : List.of();
+        String recipients =
+                new TreeSet<>(spec.backup().recipients())
+                        + " "
+                        + new TreeSet<>(spec.backup().escrow());
+        return new SettingsVersion(number, id(origin), id(cas.toString()), id(recipients));
+    }
+
+    private static String id(String text) {
+        return HexFormat.of()
+                .formatHex(Sha256.newDigest().digest(text.getBytes(UTF_8)))
+                .substring(0, ID_LENGTH);
+    }
+}

@@ -1,0 +1,215 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.simulation.ModelProgram;
+import dev.quorate.manager.simulation.TestTier;
+import dev.quorate.tests.gameday.Scenario;
+/// Checks on the model that one manager is in charge, and that no retired setting returns.
+import dev.quorate.tests.gameday.Site;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+
+class ManagerScenariosTest {
+    private static Optional<FencingToken> tokenOn(Story story, int host) {
+        return story.deployment.site.token(host);
+    }
+
+    private static Path copyState(Story story) throws IOException {
+        Path copy = story.deployment.root.resolve("copy");
+        story.deployment.manager.copyState(copy);
+        return copy;
+    }
+
+    @Test
+    void returningManagerChangesNothingAddsBackupsAndCanBeRetired() throws IOException {
+        Story.play(story -> {
+            var day = new ManagerDay(story);
+            day.replaceManager();
+            story.run("member stop prod-2").expect(0);
+
+            story.deployment.deposed.startDaemon();
+            story.deployment.pass(60);
+
+            assertThat(story.deployment.serving()).containsExactly(1, 3);
+            assertThat(day.onOldMachine("cluster status").expect(4).toString())
+                    .contains("the manager on ", "quorate cluster forget -c prod");
+            day.onOldMachine("member start").expect(6);
+            String id = day.onOldMachine("backup now --wait -o json").json().path("id").asString();
+            story.run("backup hold " + id).expect(0);
+            day.onOldMachine("backup release " + id).expect(6);
+            story.deployment.deposed.killDaemon();
+            story.run("cluster forget").expect(6);
+            day.onOldMachine("cluster forget").expect(0);
+            day.onOldMachine("cluster status").expect(5);
+        });
+    }
+
+    @Test
+    void replacedManagerTakesNoBackupForARetiredRecipient() throws IOException {
+        Story.play(story -> {
+            var day = new ManagerDay(story);
+            day.replaceManager();
+            day.change(ManagerDay.Change.RECIPIENTS);
+
+            assertThat(day.onOldMachine("backup now").expect(6).err())
+                    .contains("outdated recipients");
+        });
+    }
+
+    @Test
+    void takeoverNeedsNoMajorityAndNoStoreAndClaimsBothLater() throws IOException {
+        Story.play(story -> {
+            List<Runnable> powerOn = Stream.of(1, 2).map(story.deployment.site::powerOff).toList();
+            Path stored = story.deployment.store().resolve("prod/claim.json");
+            try (var _ = story.deployment.unmountStore()) {
+                assertThat(story.run("cluster take-over").expect(3).err())
+                        .contains(
+                                "not compared with host h1", "not compared with the backup store");
+            }
+            Claim claim = tokenOn(story, 3).orElseThrow().claim();
+            assertThat(tokenOn(story, 1).orElseThrow().claim()).isEqualTo(Claim.FIRST);
+
+            story.run("cluster pause").expect(0);
+            story.deployment.manager.startDaemon();
+            powerOn.forEach(Runnable::run);
+            story.deployment.pass(30);
+
+            assertThat(claim.number()).isEqualTo(1);
+            assertThat(tokenOn(story, 1).orElseThrow().claim()).isEqualTo(claim);
+            assertThat(stored).content().contains(claim.id());
+        });
+    }
+
+    @Test
+    void dryRunsAndRestoresElsewhereNeitherMakeNorNeedAClaim() throws IOException {
+        Story.play(story -> {
+            var day = new ManagerDay(story);
+            day.replaceManager();
+            Optional<FencingToken> before = tokenOn(story, 1);
+
+            day.onOldMachine("cluster take-over --dry-run").expect(0);
+            day.onOldMachine(story.day.recoverManager() + " --dry-run").expect(0);
+            day.onOldMachine(
+                            "restore run --latest --to-file "
+                                    + story.deployment.root.resolve("out.db")
+                                    + story.day.identity())
+                    .expect(0);
+
+            assertThat(tokenOn(story, 1)).isEqualTo(before);
+            story.run("member restart prod-1").expect(0);
+        });
+    }
+
+    @Test
+    void quorumRecoveryRefusesACopyFromBeforeARotation() throws IOException {
+        Story.play(story -> {
+            Path copy = copyState(story);
+            story.day.take(Scenario.Step.ROTATE_CA);
+            story.deployment.manager.rollBackState(copy);
+            story.day.strike(
+                    new Scenario.Disaster(Scenario.Kind.ALL_LOST, Scenario.Step.BACKUP, true));
+
+            assertThat(story.run("dr recover-quorum").expect(6).err())
+                    .contains("with other CAs", "dr recover-manager");
+            story.day.recover();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void takeoverReplacesLostCas(int lostMembers) throws IOException {
+        Story.play(story -> {
+            Path copy = copyState(story);
+            story.day.take(Scenario.Step.ROTATE_CA);
+            story.deployment.manager.rollBackState(copy);
+            if (lostMembers > 0) {
+                story.day.strike(
+                        new Scenario.Disaster(
+                                Scenario.Kind.MAJORITY_LOST, Scenario.Step.BACKUP, true));
+            }
+
+            assertThat(story.run("cluster take-over").expect(6).err()).contains("issues new CAs");
+            story.run("cluster take-over" + ManagerDay.GO_BACK).expect(lostMembers > 0 ? 3 : 0);
+
+            story.day.recover();
+            assertThat(story.deployment.tls.converged()).isTrue();
+        });
+    }
+
+    @Test
+    void newestBackupRevealsAReplayedEscrowWithoutAnyHost() throws IOException {
+        Story.play(story -> {
+            var day = new ManagerDay(story);
+            Map<Path, byte[]> old = day.mutableObjects();
+            day.change(ManagerDay.Change.RECIPIENTS);
+            story.backUp();
+            story.deployment.manager.loseState();
+            Site.HOSTS.forEach(story.deployment::lose);
+            ManagerDay.put(old);
+
+            assertThat(story.run(story.day.recoverManager()).expect(6).err())
+                    .contains("with other recipients");
+            assertThat(story.deployment.home()).doesNotExist();
+
+            story.deployment.storeAudit.allowOlderRecipients();
+            assertThat(story.run(story.day.recoverManager() + ManagerDay.GO_BACK).expect(0).err())
+                    .containsSubsequence(
+                            "Backups    encrypted for age1",
+                            "abandons newer settings",
+                            "Type the cluster name");
+            story.day.recover();
+        });
+    }
+
+    @Test
+    void rotationWaitsForTheEscrowUnlessOverriddenButARepairDoesNot() throws IOException {
+        Story.play(story -> {
+            try (var _ = story.deployment.unmountStore()) {
+                assertThat(story.run("certs rotate-ca start").expect(6).err())
+                        .contains("--override outdated-escrow");
+                story.expect("HEALTHY");
+
+                story.run("certs rotate-ca start --override outdated-escrow --reason leak")
+                        .expect(0);
+                story.deployment.wipe(1, false);
+                story.run("cluster apply").expect(0);
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"start", "finish", "rollback"})
+    void rotationSurvivesTheLossOfTheManagerAtEveryStep(String phase) throws IOException {
+        int stride = TestTier.current().isThorough() ? 1 : 19;
+        var killed = new AtomicBoolean(true);
+        for (int effect = stride; killed.get(); effect += stride) {
+            int killedAt = effect;
+            Story.play(story -> {
+                if (!phase.equals("start")) {
+                    story.run("certs rotate-ca start").expect(0);
+                }
+                story.deployment.manager.plan(killedAt, ModelProgram::kill);
+                killed.set(story.run("certs rotate-ca " + phase).exitCode() != 0);
+                story.deployment.manager.loseState();
+
+                story.run(story.day.recoverManager()).expect(0);
+                story.day.recover();
+
+                assertThat(story.deployment.tls.converged()).isTrue();
+            });
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.quorate.tests.simulation;
+
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.format.SignedJson;
+/// Checks each write to the store: a replaced manager only adds, and no retired recipient or
+// signing key returns.
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.manager.simulation.ModelSite;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+final class StoreAudit {
+    private final ModelSite site;
+    private final Set<List<String>> retiredRecipients = ConcurrentHashMap.newKeySet();
+    private final Set<String> retiredKeys = ConcurrentHashMap.newKeySet();
+
+    StoreAudit(ModelSite site) {
+        this.site = site;
+    }
+
+    /// @param recipients empty if backups were not encrypted
+    void retireRecipients(List<String> recipients) {
+        retiredRecipients.add(recipients);
+    }
+
+    void retireKey(String fingerprint) {
+        retiredKeys.add(fingerprint);
+    }
+
+    /// Records that the operator has gone back on purpose. That never brings a key back.
+    void allowOlderRecipients() {
+        retiredRecipients.clear();
+    }
+
+    void destroying(ObjectKey key, boolean deposed) {
+        if (deposed) {
+            site.violate("a replaced manager deletes or overwrites " + key);
+        }
+    }
+
+    void written(BackupStore store, ObjectKey key, boolean deposed) throws IOException {
+        if (!key.text().endsWith(RepositoryLayout.MANIFEST)
+                || (retiredRecipients.isEmpty() && retiredKeys.isEmpty())) {
+            return;
+        }
+        SignedJson json = SignedJson.read(store, key);
+        List<String> recipients =
+                json.as(Manifest.class)
+                        .encryption()
+                        .map(Manifest.Encryption::recipients)
+                        .orElse(List.of());
+        if (retiredRecipients.contains(recipients)) {
+            site.violate("%s has the retired recipients %s".formatted(key, recipients));
+        }
+        // No one who trusts the new key accepts what a replaced manager adds.
+        if (!deposed
+                && json.signatureStatus() instanceof SignatureStatus.Signed signed
+                && retiredKeys.contains(signed.signer().fingerprint())) {
+            site.violate(key + " is signed by a retired key");
+        }
+    }
+}
