@@ -138,6 +138,20 @@ tests:
               summary: "Cluster bad has not been probed for a minute. Check the daemon log."
               description: "Run: quorate daemon status"
               runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+  - name: QuorateManagerReplaced
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="StateOutdated", severity="critical"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="StateOutdated", severity="critical"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: QuorateManagerReplaced
+        exp_alerts:
+          - exp_labels: {cluster: bad, reason: StateOutdated, severity: critical}
+            exp_annotations:
+              summary: "This daemon may no longer be the manager of cluster bad."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#another-manager-has-taken-over"
   - name: QuorateManagerStarved
     interval: 1m
     input_series:

@@ -2,13 +2,13 @@
 @param Runbook book
 !{var facts = book.facts();}
 @if(book.hasEscrow())
-On a new machine, recover the spec, the keys and the hosts' public keys from the escrow. `ESCROW_IDENTITY` is the identity file of an escrow recipient. The command checks the escrow's signature, changes no member, and ends with the status:
+On a new machine, recover the spec, the keys and the hosts' public keys from the escrow. `ESCROW_IDENTITY` is the identity file of an escrow recipient. The command checks the escrow's signature, takes over from the old manager, and ends with the status:
 
 ```sh
 quorate dr recover-manager -c ${book.name()}${book.storeOptions()} --identity ESCROW_IDENTITY --trust ${book.fingerprint()}
 ```
 
-Then install the daemon there, and make sure that the old one does not return.
+Then install the daemon there. If the old manager returns, retire it with `cluster forget`.
 
 ### Without the escrow
 @endif

@@ -71,6 +71,13 @@ groups:
           summary: "Cluster {{ $labels.cluster }} has not been probed for a minute. Check the daemon log."
           description: "Run: quorate daemon status"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+      - alert: QuorateManagerReplaced
+        expr: quorate_cluster_condition{reason=~"ManagerReplaced|StateOutdated|UnknownSuccessor"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "This daemon may no longer be the manager of cluster {{ $labels.cluster }}."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#another-manager-has-taken-over"
       - alert: QuorateManagerStarved
         expr: quorate_cluster_condition{reason="ManagerStarved"} == 1
         for: 1m

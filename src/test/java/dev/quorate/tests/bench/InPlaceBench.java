@@ -60,7 +60,7 @@ final class InPlaceBench {
             var began = System.nanoTime();
             run(
                     next,
-                    "dr recover-manager --store %s --identity %s --trust %s"
+                    "dr recover-manager --yes --store %s --identity %s --trust %s"
                             .formatted(store, identity, fingerprint));
             var recovery =
                     next.start(

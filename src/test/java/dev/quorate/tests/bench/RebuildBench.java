@@ -49,7 +49,7 @@ final class RebuildBench {
             var began = System.nanoTime();
             run(
                             next,
-                            "dr recover-manager --store file://%s --trust %s%s"
+                            "dr recover-manager --yes --store file://%s --trust %s%s"
                                     .formatted(store, fingerprint, identity))
                     .expect(0);
             run(next, "host trust -c prod --replace h1 --replace h2 --replace h3 --yes").expect(0);

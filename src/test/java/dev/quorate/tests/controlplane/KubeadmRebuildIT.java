@@ -81,7 +81,7 @@ public class KubeadmRebuildIT {
             started.hosts().all().forEach(started::reinstall);
             run(
                             next,
-                            "dr recover-manager --store file://%s --trust %s%s"
+                            "dr recover-manager --yes --store file://%s --trust %s%s"
                                     .formatted(store(), fingerprint(adopted), identity))
                     .expect(0);
             rebuildsAllNodes(late, beforeIntrusion, identity);

@@ -28,6 +28,7 @@ class StoredFormatsTest {
             List.of(
                     "app.activity.BackupResults",
                     "app.activity.PrefixWrites",
+                    "app.backup.ClaimService$HostAttempt",
                     "app.backup.ControlPlaneBackup$LastCheck",
                     "app.inventory.StoreListing",
                     "app.access.Credentials$Credential",
@@ -49,6 +50,9 @@ class StoredFormatsTest {
                     "backup.status.CurrentLineage",
                     "backup.status.LatestBackup",
                     "manager.apply.EndpointsHook$LastRun",
+                    "manager.host.fence.ClaimRecord",
+                    "manager.state.directory.ClaimState$NewerTokens",
+                    "manager.state.directory.ClaimState$Published",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
                     "backup.status.SecondaryStatus",

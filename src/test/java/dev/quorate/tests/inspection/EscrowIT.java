@@ -90,12 +90,12 @@ class EscrowIT {
         var object = store.resolve("dev/escrow.age");
         var whole = Files.readAllBytes(object);
 
-        run(next, "dr recover-manager --store file://" + store).expect(2);
+        run(next, "dr recover-manager --yes --store file://" + store).expect(2);
         recover(trust + " -c other").expectRefusal(5, "choose one of dev");
         recover("SHA256:wrong").expectRefusal(12, "--trust FINGERPRINT");
         run(
                         next,
-                        "dr recover-manager --store file://%s --identity %s --trust %s"
+                        "dr recover-manager --yes --store file://%s --identity %s --trust %s"
                                 .formatted(store, keys.identity(), trust))
                 .expectRefusal(12, "encrypted for other recipients");
         Files.delete(object);
@@ -112,7 +112,6 @@ class EscrowIT {
         assertThat(next.stateRoot().resolve("clusters/dev/pki/signer/key.pem")).exists();
         DurableFiles.deleteTree(obstacle.resolveSibling(""));
         assertThat(recover(trust).expect(0).out()).contains("HEALTHY");
-        assertThat(object).hasBinaryContent(whole);
 
         recover(trust).expectRefusal(6, "already has state");
     }
@@ -124,7 +123,13 @@ class EscrowIT {
         var beforeRotation = Files.readAllBytes(store.resolve("dev/escrow.age"));
         var away = Files.move(store, root.resolve("away"));
 
-        assertThat(run(old, "certs rotate-ca start -c dev --yes").expect(0).err())
+        assertThat(
+                        run(
+                                        old,
+                                        "certs rotate-ca start -c dev --yes --override"
+                                                + " outdated-escrow --reason leak")
+                                .expect(0)
+                                .err())
                 .contains("warning: the escrow of cluster \"dev\" is outdated");
         Files.move(away, store);
         assertThat(status(old, "dev")).contains("EscrowOutdated", "quorate backup now -c dev");
@@ -142,7 +147,7 @@ class EscrowIT {
         DurableFiles.deleteTree(next.stateRoot());
         Files.delete(store.resolve("dev/escrow.age"));
         Files.write(store.resolve("dev/escrow.age"), beforeRotation);
-        assertThat(recover(trust).expect(0).err()).contains("other CAs than the escrow has");
+        recover(trust).expectRefusal(6, "with other CAs", "--override newer-settings");
     }
 
     @Test
@@ -326,7 +331,7 @@ class EscrowIT {
     private CommandRun recover(String trust) {
         return run(
                 next,
-                "dr recover-manager --store file://%s --identity %s --trust %s"
+                "dr recover-manager --yes --store file://%s --identity %s --trust %s"
                         .formatted(store, keys.recovery(), trust));
     }
 

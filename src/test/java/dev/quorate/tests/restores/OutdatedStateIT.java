@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests a manager whose state is older than the cluster, and clusters that move to other hosts.
@@ -96,6 +97,9 @@ class OutdatedStateIT {
         run("cluster upgrade 3.7.3 -c dev --yes").expect(0);
         rollBackState(cluster);
 
+        assertThat(RemedyJson.text(cluster.status().path("next"))).contains("cluster take-over");
+        run("cluster apply -c dev --yes").expectRefusal(6, "is outdated");
+        goBack();
         assertThat(RemedyJson.text(cluster.status().path("next")))
                 .contains("cluster upgrade 3.7.3")
                 .doesNotContain(VERSION);
@@ -117,6 +121,8 @@ class OutdatedStateIT {
         saveState(cluster);
         run("cluster scale 3 -c dev --yes").expect(0);
         rollBackState(cluster);
+        Files.delete(quorate.stateRoot().resolve("store/dev/claim.json"));
+        goBack();
         var advice = "quorate cluster apply -c dev -f SPEC";
 
         assertThat(RemedyJson.text(cluster.status().path("next")))
@@ -126,6 +132,12 @@ class OutdatedStateIT {
         run("restore run -c dev --latest --in-place --confirm dev")
                 .expectRefusal(6, "dev-2 (not in the spec)", advice);
         assertThat(quorate.memberProcesses()).hasSize(3);
+    }
+
+    /// No store has the newer spec.
+    private void goBack() {
+        run("cluster take-over -c dev --confirm dev --override newer-settings --reason lost")
+                .expect(0);
     }
 
     private void saveState(ManagedCluster cluster) throws Exception {

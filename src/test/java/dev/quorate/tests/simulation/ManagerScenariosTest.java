@@ -2,6 +2,9 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.fence.Claim;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.simulation.ModelProgram;
@@ -15,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -82,7 +86,7 @@ class ManagerScenariosTest {
             Claim claim = tokenOn(story, 3).orElseThrow().claim();
             assertThat(tokenOn(story, 1).orElseThrow().claim()).isEqualTo(Claim.FIRST);
 
-            story.run("cluster pause").expect(0);
+            story.run("cluster pause --reason test").expect(0);
             story.deployment.manager.startDaemon();
             powerOn.forEach(Runnable::run);
             story.deployment.pass(30);
@@ -110,6 +114,50 @@ class ManagerScenariosTest {
 
             assertThat(tokenOn(story, 1)).isEqualTo(before);
             story.run("member restart prod-1").expect(0);
+        });
+    }
+
+    @Test
+    void daemonReplacesAMemberOnlyIfAMajorityOfHostsConfirmsIt() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            List<Runnable> repairs =
+                    Stream.of(1, 2).map(story.deployment.site::cutManagement).toList();
+            story.deployment.wipe(3, false);
+            story.deployment.pass(120);
+
+            assertThat(story.run("cluster history").out()).contains("hosts confirm");
+            assertThat(story.deployment.serving()).containsExactly(1, 2);
+
+            repairs.forEach(Runnable::run);
+            story.deployment.pass(60);
+            assertThat(story.deployment.serving()).hasSize(3);
+        });
+    }
+
+    @Test
+    void forgedSuccessorStopsDeletionsButNeitherBackupsNorRepairs() throws IOException {
+        Story.play(story -> {
+            VerifyingKey key =
+                    ClusterPki.open(story.deployment.home().resolve("clusters/prod/pki"))
+                            .signer()
+                            .verifyingKey();
+            Path forged =
+                    story.deployment
+                            .store()
+                            .resolve(new RepositoryLayout("prod").succession(key).text());
+            Files.createDirectories(forged.resolveSibling(""));
+            Files.writeString(forged, "forged");
+
+            String id = story.run("backup now -o json").json().path("id").asString();
+            story.expect("CRITICAL", "UnknownSuccessor");
+            story.run("backup hold " + id).expect(6);
+            story.deployment.wipe(1, false);
+            story.run("cluster apply").expect(0);
+
+            story.run("cluster take-over" + ManagerDay.GO_BACK).expect(0);
+            story.run("backup hold " + id).expect(0);
+            story.expect("HEALTHY");
         });
     }
 

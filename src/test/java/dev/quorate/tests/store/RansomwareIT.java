@@ -356,7 +356,7 @@ class RansomwareIT {
         var before = Instant.now();
         deleteAndOverwriteEverything();
 
-        onNewMachine("dr recover-manager --identity " + identity, before).expect(0);
+        onNewMachine("dr recover-manager --yes --identity " + identity, before).expect(0);
 
         assertThat(directory.resolve("new-machine/clusters/prod/cluster.yaml"))
                 .content()

@@ -214,6 +214,12 @@ public final class ModelSite implements AutoCloseable {
         return at(host)::comeUp;
     }
 
+    /// Makes a host impossible to inspect, while its etcd responds. Returns the repair.
+    public Runnable cutManagement(int host) {
+        world.network().cutManagement(host - 1, 1);
+        return () -> world.network().cutManagement(host - 1, -1);
+    }
+
     /// Fills the disk of a host, and returns the action that frees it.
     public Runnable fillDisk(int host) {
         at(host).fillDisk();
