@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.restore.simulation.ManagedCluster;
+import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.AgeKeys;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;

@@ -179,7 +179,7 @@ class SharedStateCommandsIT {
     /// Follows the runbook from the escrow to a new shared state.
     private void recoverFromEscrow(String runbook) throws Exception {
         var command =
-                runbook.replaceFirst("(?s).*\nquorate (dr recover-manager [^\n]*).*", "$1")
+                runbook.replaceFirst("(?s).*\nquorate (dr recover-manager [^\n]*).*", "$1 --yes")
                         .replace("'", "")
                         .replace("ESCROW_IDENTITY", directory.resolve("recovery").toString());
         var recovered =

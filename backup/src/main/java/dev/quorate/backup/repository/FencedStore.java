@@ -96,15 +96,8 @@ public record FencedStore(
                 "an unknown key claims to have replaced the signing key, so this manager adds"
                         + " backups, but deletes and overwrites nothing in the store",
                 "The backups are unchanged.",
-                Subcommand.CLUSTER_FORGET
-                        .on(cluster)
-                        .comment("if another manager has taken over")
-                        .or(
-                                Remedy.check(
-                                        "if the record is forged, delete %s from the store, and check who can write there"
-                                                .formatted(object)))
-                        .or(
-                                Subcommand.CLUSTER_TAKE_OVER
+                Remedy.check("if no other manager has taken over, delete %s from the store, and check who can write there".formatted(object))
+.or(Subcommand.CLUSTER_FORGET.on(cluster).comment("retire this manager, if another has taken over")).or(Subcommand.CLUSTER_TAKE_OVER
                                         .on(cluster)
                                         .comment("take the backups back")));
     }
