@@ -27,6 +27,7 @@ public enum Subcommand {
     CERTS_ROTATE_CA_FINISH("certs rotate-ca finish", StoreUse.NONE),
     CERTS_ROTATE_CA_ROLLBACK("certs rotate-ca rollback", StoreUse.NONE),
     CERTS_ROTATE_CA_START("certs rotate-ca start", StoreUse.NONE),
+    CERTS_ROTATE_SIGNING_KEY("certs rotate-signing-key", StoreUse.NONE),
     CERTS_SIGNING_KEY("certs signing-key", StoreUse.NONE),
     CERTS_STATUS("certs status", StoreUse.NONE),
     CLUSTER_ADOPT("cluster adopt", StoreUse.NONE),

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /// members/NAME/{peer,server}/     member certificates and keys
 /// clients/NAME/                   client certificates and keys; Quorate uses `quorate`
 /// signer/key.pem                  signs objects in the backup store
-/// signer/predecessors             the public keys that it replaced, if any
+/// signer/predecessors             the keys that a takeover in format 1 replaced
 /// ```
 ///
 /// Every directory except `signer` is a [KeyPairDirectory]. Callers must ensure that only one
@@ -114,10 +114,16 @@ public final class ClusterPki {
         }
         var lines = new StringBuilder();
         key.verifyingKey().predecessors().forEach(old -> lines.append(old.toBase64()).append('\n'));
-        if (!lines.isEmpty()) {
+        if (!lines.isEmpty() && !key.verifyingKey().restrictsPredecessors()) {
             DurableFiles.replace(
                     predecessorsFile(directory), lines.toString().getBytes(ISO_8859_1));
         }
+    }
+
+    /// Atomically replaces the signing key with a result of [SigningKey#replacing].
+    public static void replaceSigner(Path directory, SigningKey key) throws IOException {
+        key.replace(signerFile(directory));
+        Files.deleteIfExists(predecessorsFile(directory));
     }
 
     /// Checks that [#createFrom] can use the CAs.
@@ -306,6 +312,9 @@ public final class ClusterPki {
     /// @throws OperatorException if the key is missing or unusable
     public SigningKey signer() throws IOException {
         var key = SigningKey.load(signerFile(directory));
+        if (key.verifyingKey().restrictsPredecessors()) {
+            return key;
+        }
         var file = predecessorsFile(directory);
         try {
             var lines =
@@ -391,7 +400,7 @@ public final class ClusterPki {
         return signerFile(directory).resolveSibling("predecessors");
     }
 
-    private static Path signerFile(Path directory) {
+    public static Path signerFile(Path directory) {
         return directory.resolve("signer").resolve(DurableWrite.KEY);
     }
 

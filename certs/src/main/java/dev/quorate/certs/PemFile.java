@@ -60,6 +60,11 @@ final class PemFile {
     /// Returns the single private key in a file, which only its owner may be able to access.
     static PrivateKey privateKey(Path file) throws IOException {
         var blocks = blocks(file);
+        requireOwnerOnly(file);
+        return privateKey(file, blocks);
+    }
+
+    static void requireOwnerOnly(Path file) throws IOException {
         var mode = Files.getPosixFilePermissions(file);
         if (!OWNER_ONLY.containsAll(mode)) {
             throw FileProblem.UNSAFE.at(
@@ -72,7 +77,6 @@ final class PemFile {
                                     "also replace the key if other users can log in to this"
                                             + " machine"));
         }
-        return privateKey(file, blocks);
     }
 
     /// Like [#privateKey], but accepts any mode, which is the choice of the file's owner.
@@ -136,7 +140,11 @@ final class PemFile {
     }
 
     private static List<Pem.Block> blocks(Path file) throws IOException {
-        var content = content(file);
+        return blocks(file, SIZE_MAX_BYTES);
+    }
+
+    static List<Pem.Block> blocks(Path file, long bytesMax) throws IOException {
+        var content = content(file, bytesMax);
         if (content.length == 0) {
             throw FileProblem.INVALID.at(file, "is empty", RESTORE_REMEDY);
         }
@@ -151,7 +159,7 @@ final class PemFile {
         return Pem.parse(new String(content, StandardCharsets.UTF_8));
     }
 
-    private static byte[] content(Path file) throws IOException {
+    private static byte[] content(Path file, long bytesMax) throws IOException {
         if (!Files.exists(file)) {
             throw FileProblem.MISSING.at(
                     file,
@@ -162,10 +170,10 @@ final class PemFile {
             throw FileProblem.INVALID.at(
                     file, "is not a regular file", Remedy.check("replace it with the PEM file"));
         }
-        if (Files.size(file) > SIZE_MAX_BYTES) {
+        if (Files.size(file) > bytesMax) {
             throw FileProblem.INVALID.at(
                     file,
-                    "is too large: %d bytes, limit %d".formatted(Files.size(file), SIZE_MAX_BYTES),
+                    "is too large: %d bytes, limit %d".formatted(Files.size(file), bytesMax),
                     Remedy.check("remove everything except the PEM blocks"));
         }
         try {
@@ -186,5 +194,13 @@ final class PemFile {
                 Remedy.check(
                         "check that the file is complete, in PEM format, and has no byte order"
                                 + " mark"));
+    }
+
+    /// Returns the content of all blocks with a label.
+    static List<byte[]> decoded(Path file, List<Pem.Block> blocks, String label) {
+        return blocks.stream()
+                .filter(block -> block.label().equals(label))
+                .map(block -> decode(file, block))
+                .toList();
     }
 }

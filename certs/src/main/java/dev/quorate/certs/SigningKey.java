@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.io.DigestSet;
 
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
@@ -20,6 +21,13 @@ import java.util.List;
 /// The Ed25519 key that signs a cluster's objects in the backup store. Signatures use Bouncy
 /// Castle, which is several times faster than the JDK.
 public final class SigningKey {
+    /// The most objects that a key can endorse. Their list must fit into an escrow.
+    public static final int ENDORSED_MAX = 100_000;
+
+    private static final long FILE_BYTES_MAX = 4 << 20;
+    private static final String REPLACED_KEY = "QUORATE REPLACED KEY";
+    private static final String ENDORSED_CONTENT = "QUORATE ENDORSED CONTENT";
+
     private final PrivateKey privateKey;
     private final VerifyingKey verifyingKey;
 
@@ -42,8 +50,10 @@ public final class SigningKey {
     /// @throws OperatorException if the file is unusable, accessible to other users, or not an
     ///   Ed25519 key
     public static SigningKey load(Path file) throws IOException {
+        List<Pem.Block> blocks = PemFile.blocks(file, FILE_BYTES_MAX);
+        PemFile.requireOwnerOnly(file);
         return of(
-                PemFile.privateKey(file),
+                blocks,
                 file,
                 Remedy.check("restore the signing key from a copy of the cluster's pki directory"));
     }
@@ -56,13 +66,14 @@ public final class SigningKey {
                                         + " new cluster:")
                         .then(Subcommand.CERTS_SIGNING_KEY.with("--out", "FILE"));
         try {
-            return of(PemFile.anyPrivateKey(file), file, remedy);
+            return of(PemFile.blocks(file, FILE_BYTES_MAX), file, remedy);
         } catch (OperatorException unusable) {
             throw unusable.withRemedy(remedy).as(Failure.BAD_INPUT);
         }
     }
 
-    private static SigningKey of(PrivateKey key, Path file, Remedy remedy) {
+    private static SigningKey of(List<Pem.Block> blocks, Path file, Remedy remedy) {
+        PrivateKey key = PemFile.privateKey(file, blocks);
         if (!(key instanceof EdECPrivateKey edwards)
                 || !edwards.getParams().getName().equals("Ed25519")) {
             throw FileProblem.INVALID.at(
@@ -72,17 +83,43 @@ public final class SigningKey {
         }
         var point = new byte[Ed25519.PUBLIC_KEY_SIZE];
         Ed25519.generatePublicKey(seed(key), 0, point, 0);
-        return new SigningKey(key, VerifyingKey.ofPoint(point));
+        try {
+            List<VerifyingKey> replaced =
+                    PemFile.decoded(file, blocks, REPLACED_KEY).stream()
+                            .map(VerifyingKey::decode)
+                            .toList();
+            DigestSet endorsed =
+                    PemFile.decoded(file, blocks, ENDORSED_CONTENT).stream()
+                            .map(DigestSet::decode)
+                            .findFirst()
+                            .orElse(DigestSet.EMPTY);
+            return new SigningKey(key, VerifyingKey.ofPoint(point).replacing(replaced, endorsed));
+        } catch (IllegalArgumentException damaged) {
+            throw FileProblem.INVALID.at(
+                    file, "is corrupt: " + damaged.getMessage(), remedy, damaged);
+        }
     }
 
     /// Writes the key atomically with mode 0600.
     ///
-    /// @throws IllegalStateException if the file exists; a signing key is never replaced
+    /// @throws IllegalStateException if the file exists
     public void save(Path file) throws IOException {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw new IllegalStateException(file + " already exists");
         }
-        DurableWrite.apply(DurableWrite.key(file, Pem.encode(privateKey)));
+        replace(file);
+    }
+
+    /// Writes the key and its endorsements as one file, so that they always change together.
+    void replace(Path file) throws IOException {
+        var pem = new StringBuilder(Pem.encode(privateKey));
+        if (verifyingKey.restrictsPredecessors()) {
+            verifyingKey
+                    .predecessors()
+                    .forEach(old -> pem.append(Pem.block(REPLACED_KEY, old.encoded())));
+            pem.append(Pem.block(ENDORSED_CONTENT, verifyingKey.endorsed().encoded()));
+        }
+        DurableWrite.apply(DurableWrite.key(file, pem.toString()));
     }
 
     /// Returns the 64-byte signature of the content.
@@ -92,7 +129,12 @@ public final class SigningKey {
         return signature;
     }
 
-    /// Returns this key with further predecessors; see [VerifyingKey].
+    /// See [VerifyingKey#replacing].
+    public SigningKey replacing(List<VerifyingKey> earlier, DigestSet content) {
+        return new SigningKey(privateKey, verifyingKey.replacing(earlier, content));
+    }
+
+    /// See [VerifyingKey#succeeding].
     public SigningKey succeeding(List<VerifyingKey> earlier) {
         return new SigningKey(privateKey, verifyingKey.succeeding(earlier));
     }

@@ -1,5 +1,6 @@
 package dev.quorate.certs;
 
+import dev.quorate.io.DigestSet;
 import dev.quorate.io.Sha256;
 
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
@@ -16,8 +17,8 @@ import java.util.stream.Stream;
 
 /// The public key of a cluster's [SigningKey], used to verify that the cluster wrote an object.
 ///
-/// A key that took over a repository carries the keys that it replaced. Decide trust with
-/// [#accepts], which includes them; `equals` compares only the key itself.
+/// A key that has replaced others endorses a fixed list of the objects that they had signed. Decide
+/// trust only with [#accepts]; `equals` compares only the key itself.
 ///
 /// The class has no `toString`, so that no message shows the fingerprint of an unverified key by
 /// accident. Error Prone's `ObjectToString` then fails the build if code prints a key itself.
@@ -28,23 +29,65 @@ public final class VerifyingKey {
     private final PublicKey key;
     private final List<VerifyingKey> predecessors;
 
+    /// The predecessors that are trusted for any content.
+    private final List<VerifyingKey> unrestricted;
+
+    private final DigestSet endorsed;
+
     VerifyingKey(PublicKey key) {
-        this(key, List.of());
+        this(key, List.of(), List.of(), DigestSet.EMPTY);
     }
 
-    private VerifyingKey(PublicKey key, List<VerifyingKey> predecessors) {
+    private VerifyingKey(
+            PublicKey key,
+            List<VerifyingKey> predecessors,
+            List<VerifyingKey> unrestricted,
+            DigestSet endorsed) {
         this.key = key;
         this.predecessors = predecessors;
+        this.unrestricted = unrestricted;
+        this.endorsed = endorsed;
     }
 
     static VerifyingKey ofPoint(byte[] point) {
         return decode(Arrays.concatenate(X509_PREFIX, point));
     }
 
-    /// Returns this key with further predecessors.
+    /// Returns this key with further predecessors that are trusted for any content, as takeovers in
+    /// format 1 recorded them.
     public VerifyingKey succeeding(List<VerifyingKey> earlier) {
-        var all = Stream.concat(predecessors.stream(), earlier.stream());
-        return new VerifyingKey(key, all.filter(other -> !equals(other)).distinct().toList());
+        return new VerifyingKey(
+                key, others(predecessors, earlier), others(unrestricted, earlier), endorsed);
+    }
+
+    /// Returns this key with predecessors that are trusted only for the content with these digests.
+    public VerifyingKey replacing(List<VerifyingKey> earlier, DigestSet content) {
+        return new VerifyingKey(key, others(List.of(), earlier), List.of(), content);
+    }
+
+    /// Returns a key that accepts everything that either key accepts.
+    public VerifyingKey or(VerifyingKey other) {
+        return new VerifyingKey(
+                key,
+                others(predecessors, other.andPredecessors()),
+                others(others(unrestricted, List.of(other)), other.unrestricted),
+                endorsed.union(other.endorsed));
+    }
+
+    private List<VerifyingKey> others(List<VerifyingKey> first, List<VerifyingKey> second) {
+        return Stream.concat(first.stream(), second.stream())
+                .filter(other -> !equals(other))
+                .distinct()
+                .toList();
+    }
+
+    /// Returns whether this key is a result of [#replacing].
+    public boolean restrictsPredecessors() {
+        return predecessors.size() > unrestricted.size();
+    }
+
+    public DigestSet endorsed() {
+        return endorsed;
     }
 
     public List<VerifyingKey> predecessors() {
@@ -52,13 +95,24 @@ public final class VerifyingKey {
     }
 
     /// Returns this key, then its predecessors.
-    public List<VerifyingKey> accepted() {
+    public List<VerifyingKey> andPredecessors() {
         return Stream.concat(Stream.of(this), predecessors.stream()).toList();
     }
 
-    /// Returns whether trusting this key means trusting the signer.
-    public boolean accepts(VerifyingKey signer) {
-        return equals(signer) || predecessors.contains(signer);
+    /// Returns whether trusting this key means trusting a valid signature.
+    ///
+    /// @param content the digest of the signed bytes
+    public boolean accepts(VerifyingKey signer, Sha256 content) {
+        if (equals(signer) || unrestricted.contains(signer)) {
+            return true;
+        }
+        return predecessors.contains(signer) && endorsed.contains(content);
+    }
+
+    /// Returns whether a replaced key has signed content that is not endorsed. Such objects are
+    /// expected after a rotation, so readers treat them as absent rather than as damage.
+    public boolean revokes(VerifyingKey signer, Sha256 content) {
+        return predecessors.contains(signer) && !accepts(signer, content);
     }
 
     /// Decodes a key from its X.509 encoding.

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
+import dev.quorate.io.DigestSet;
+import dev.quorate.io.Sha256;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +21,7 @@ import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.IntStream;
 
 class SigningKeyTest {
     private static final byte[] CONTENT = "manifest".getBytes(StandardCharsets.UTF_8);
@@ -62,8 +66,8 @@ class SigningKeyTest {
         ClusterPki.importSigner(directory, key.succeeding(List.of(earlier)));
 
         var loaded = ClusterPki.open(directory).signer().verifyingKey();
-        assertThat(loaded.accepted()).containsExactly(key.verifyingKey(), earlier);
-        assertThat(earlier.accepts(loaded)).isFalse();
+        assertThat(loaded.andPredecessors()).containsExactly(key.verifyingKey(), earlier);
+        assertThat(earlier.accepts(loaded, Sha256.ofBytes(CONTENT))).isFalse();
         Files.writeString(directory.resolve("signer/predecessors"), "damaged\n");
         assertThatThrownBy(() -> ClusterPki.open(directory).signer())
                 .isInstanceOf(OperatorException.class)
@@ -160,5 +164,28 @@ class SigningKeyTest {
 
     private static String mode(Path file) throws Exception {
         return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
+    }
+
+    @Test
+    void replacementStoresItsEndorsementsAndEndsUnrestrictedTrust() throws Exception {
+        VerifyingKey earlier = SigningKey.create().verifyingKey();
+        ClusterPki.importSigner(directory, key.succeeding(List.of(earlier)));
+        List<Sha256> digests =
+                IntStream.range(0, SigningKey.ENDORSED_MAX)
+                        .mapToObj(i -> Sha256.ofBytes(BigInteger.valueOf(i).toByteArray()))
+                        .toList();
+
+        ClusterPki.replaceSigner(
+                directory,
+                SigningKey.create()
+                        .replacing(List.of(key.verifyingKey(), earlier), DigestSet.of(digests)));
+        // As after a crash before the file was deleted.
+        Files.writeString(directory.resolve("signer/predecessors"), earlier.toBase64());
+
+        VerifyingKey loaded = ClusterPki.open(directory).signer().verifyingKey();
+        assertThat(digests).allMatch(digest -> loaded.accepts(earlier, digest));
+        assertThat(loaded.accepts(earlier, Sha256.ofBytes(CONTENT))).isFalse();
+        assertThat(loaded.accepts(SigningKey.create().verifyingKey(), digests.getFirst()))
+                .isFalse();
     }
 }

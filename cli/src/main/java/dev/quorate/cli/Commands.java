@@ -31,6 +31,7 @@ import dev.quorate.cli.backup.BackupVerifyCommand;
 import dev.quorate.cli.certs.CertsCommand;
 import dev.quorate.cli.certs.CertsIssueCommand;
 import dev.quorate.cli.certs.CertsRenewCommand;
+import dev.quorate.cli.certs.CertsRotateSigningKeyCommand;
 import dev.quorate.cli.certs.CertsSigningKeyCommand;
 import dev.quorate.cli.certs.CertsStatusCommand;
 import dev.quorate.cli.certs.RotateCaCommand;
@@ -322,6 +323,7 @@ final class Commands {
                 new Verb("status", CertsStatusCommand::new),
                 new Verb("renew", CertsRenewCommand::new),
                 new Verb("issue", CertsIssueCommand::new),
+                new Verb("rotate-signing-key", CertsRotateSigningKeyCommand::new),
                 new Verb("signing-key", CertsSigningKeyCommand::new),
                 new Noun(
                         "rotate-ca",

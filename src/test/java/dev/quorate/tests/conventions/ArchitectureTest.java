@@ -134,7 +134,11 @@ class ArchitectureTest {
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.
-                    VerifyingKey.fingerprint: AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow ManagerRecovery RunbookService SignedJson SigningKey Successions
+                    VerifyingKey.fingerprint: AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow ManagerRecovery RecoveryCommand RunbookService SignedJson SigningKey SigningKeyRotation Successions
+                    # One class decides whether a signature is trusted.
+                    VerifyingKey.accepts: SignatureStatus VerifyingKey
+                    # Only takeovers in format 1 and the local spool need no endorsement.
+                    (Signing|Verifying)Key.succeeding: ClusterPki SigningKey Spool Successions
                     # The resolver gives every time to TimeEvidence. The others only print it.
                     Time.at: RestorePointResolver RestoreOptions RestoreTarget
                     """)

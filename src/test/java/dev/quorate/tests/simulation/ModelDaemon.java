@@ -147,7 +147,7 @@ final class ModelDaemon {
                 var scanned = new AtomicBoolean();
                 ports.whileIdle =
                         () -> {
-                            if (!stamp.equals(state.stamp())) {
+                            if (!stamp.equals(state.stamp()) || session.hasReplacedKey()) {
                                 archiver.stop();
                             }
                             uploadAndPoll(archiver);

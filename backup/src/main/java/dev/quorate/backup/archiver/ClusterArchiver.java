@@ -11,7 +11,9 @@ import dev.quorate.backup.history.ArchiverFindings;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
 import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.backup.status.CurrentSigner;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.WatchClient;
@@ -34,8 +36,12 @@ public final class ClusterArchiver implements AutoCloseable {
 
     private final WatchClient changes;
     private final Archiver archiver;
+    private final VerifyingKey key;
+    private final CurrentSigner signer;
 
-    private ClusterArchiver(WatchClient changes, Archiver archiver) {
+    private ClusterArchiver(WatchClient changes, Archiver archiver, ArchiverSetup setup) {
+        this.key = setup.key().verifyingKey();
+        this.signer = new CurrentSigner(setup.state());
         this.changes = changes;
         this.archiver = archiver;
     }
@@ -96,7 +102,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         settings,
                         context.clock(),
                         WriterId.ofThisProcess());
-        return new ClusterArchiver(changes, new Archiver(setup, listener));
+        return new ClusterArchiver(changes, new Archiver(setup, listener), setup);
     }
 
     private record Members(Cluster cluster) implements WatchSources {
@@ -135,6 +141,11 @@ public final class ClusterArchiver implements AutoCloseable {
             }
             return BaseSnapshots.Base.of(captured.manifest());
         }
+    }
+
+    /// Returns whether the signing key was rotated, so that a new archiver must take over.
+    public boolean hasReplacedKey() throws IOException {
+        return signer.successorOf(key).isPresent();
     }
 
     public Archiver archiver() {

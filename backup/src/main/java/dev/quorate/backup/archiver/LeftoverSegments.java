@@ -86,7 +86,9 @@ final class LeftoverSegments {
     /// @return empty if the changes were corrupted on disk before the segment was finalized
     private Optional<Ending> read(LocalSegment local) throws IOException {
         try {
-            var file = SegmentFile.open(local.file(), local.lineage(), local.name(), trusted);
+            var file =
+                    SegmentFile.open(
+                            local.file(), local.lineage(), local.name(), Spool.localTrust(trusted));
             return Optional.of(new Ending(local.segment(), file.beforeLast()));
         } catch (SegmentException damaged) {
             return Optional.empty();

@@ -438,6 +438,7 @@ final class ResumePointResolver {
     private void record(Gap gap) throws IOException, InterruptedException {
         setup.gate().passExclusive();
         setup.log().record(gap, setup.key());
+        spool.signer().require(setup.key().verifyingKey());
     }
 
     /// Returns whether a member still has the changes after a snapshot. The [MemberCheck] then

@@ -7,12 +7,16 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
+import dev.quorate.backup.status.CurrentSigner;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 
 /// Uploads spooled segments in order, retrying indefinitely.
 final class SegmentUploader {
@@ -62,6 +66,10 @@ final class SegmentUploader {
                     .addKeyValue("segment", next.name())
                     .setCause(failure)
                     .log("segment upload failed");
+            if (failure instanceof OperatorException paused
+                    && paused.code() == ErrorCode.CLUSTER_BUSY) {
+                return false;
+            }
             progress.uploadFailed(String.valueOf(failure.getMessage()));
             if (failure instanceof OperatorException refused
                     && refused.code() == ErrorCode.SPOOL_DAMAGED) {
@@ -75,7 +83,7 @@ final class SegmentUploader {
     /// Uploads a segment and leaves error handling to the caller.
     void store(LocalSegment next) throws IOException, InterruptedException {
         gate.pass();
-        log.publish(next);
+        publishUnderCurrentKey(next);
         progress.published(next);
         try {
             spool.published(next);
@@ -85,5 +93,21 @@ final class SegmentUploader {
             spool.published(next);
         }
         spool.remove(next);
+    }
+
+    /// Fails if a rotation may have missed the upload, so that the segment stays in the spool.
+    private void publishUnderCurrentKey(LocalSegment next)
+            throws IOException, InterruptedException {
+        CurrentSigner current = spool.signer();
+        Optional<SigningKey> successor = current.successorOf(next.segment().signer());
+        VerifyingKey signer =
+                successor.map(SigningKey::verifyingKey).orElse(next.segment().signer());
+        current.require(signer);
+        if (successor.isPresent()) {
+            log.publishSignedBy(next, successor.get());
+        } else {
+            log.publish(next);
+        }
+        current.require(signer);
     }
 }

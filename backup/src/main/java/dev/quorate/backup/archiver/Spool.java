@@ -7,6 +7,7 @@ import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.backup.log.segment.SegmentFile;
 import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.CurrentSigner;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DiskReserve;
@@ -44,6 +45,7 @@ final class Spool {
     private final StoredClusterState state;
     private final Path directory;
     private final String store;
+    private final CurrentSigner signer;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final ArrayDeque<LocalSegment> waiting = new ArrayDeque<>();
@@ -56,11 +58,22 @@ final class Spool {
         this.state = state;
         this.directory = SpoolState.directory(state);
         this.store = store;
+        this.signer = new CurrentSigner(state);
     }
 
     /// Returns the directory for the segments of a lineage.
     Path of(LineageId lineage) throws IOException {
         return DurableFiles.directory(directory.resolve(lineage.text()));
+    }
+
+    CurrentSigner signer() {
+        return signer;
+    }
+
+    /// Returns the key that checks spooled files. Only this manager writes here, so the segments of
+    /// a replaced key need no endorsement. They are signed again for their upload.
+    static VerifyingKey localTrust(VerifyingKey current) {
+        return current.succeeding(current.predecessors());
     }
 
     Path activeFile() throws IOException {
@@ -77,7 +90,7 @@ final class Spool {
                 if (Files.isDirectory(lineage)) {
                     try (var files = Files.newDirectoryStream(lineage)) {
                         for (var file : files) {
-                            leftover(lineage, file, trusted).ifPresent(found::add);
+                            leftover(lineage, file, localTrust(trusted)).ifPresent(found::add);
                         }
                     }
                 }

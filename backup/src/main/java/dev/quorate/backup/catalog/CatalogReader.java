@@ -103,6 +103,7 @@ public final class CatalogReader {
             switch (read) {
                 case Read.Usable usable when documents.trusts(usable.signature()) ->
                         kept.add(usable);
+                case Read.Usable usable when documents.revokes(usable.signature()) -> {}
                 case Read.Usable usable -> {
                     untrusted.add(usable);
                     if (untrusted.size() > (trusted.isPresent() ? UNTRUSTED_MAX : LISTED_MAX)) {
@@ -148,7 +149,7 @@ public final class CatalogReader {
             throws IOException {
         var signers = new HashSet<VerifyingKey>();
         scan(read -> {
-            if (read instanceof Read.Usable(_, _, SignatureStatus.Signed(var signer))
+            if (read instanceof Read.Usable(_, _, SignatureStatus.Signed(var signer, _))
                     && fingerprints.contains(signer.fingerprint())) {
                 signers.add(signer);
             }
@@ -247,7 +248,7 @@ public final class CatalogReader {
         if (!found.parts().containsKey(RepositoryLayout.HOLD)) {
             return RetentionHold.NONE;
         }
-        return signatureStatus instanceof SignatureStatus.Signed(var owner)
+        return signatureStatus instanceof SignatureStatus.Signed(var owner, _)
                 ? RetentionHold.read(store, holdKey(found.place()), found.place().id(), owner)
                 : new RetentionHold(true, Optional.empty());
     }
@@ -290,7 +291,7 @@ public final class CatalogReader {
     private Optional<VerificationRecord> verification(
             StoredObject listed, Manifest manifest, SignatureStatus signatureStatus)
             throws IOException {
-        if (!(signatureStatus instanceof SignatureStatus.Signed(var signer))) {
+        if (!(signatureStatus instanceof SignatureStatus.Signed(var signer, _))) {
             return Optional.empty();
         }
         try {

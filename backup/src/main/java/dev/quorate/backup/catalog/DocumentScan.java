@@ -60,10 +60,13 @@ public record DocumentScan(
         }
     }
 
-    /// Returns the content of a document that was read.
+    /// Returns the content of a document that was read, unless it is revoked.
     ///
     /// @throws DocumentException if the trusted key has not signed it
     public <T> Optional<T> requireTrusted(Optional<Document<T>> document) throws DocumentException {
+        if (document.isPresent() && revokes(document.get().signature())) {
+            return Optional.empty();
+        }
         var problem =
                 document.flatMap(
                         found -> found.signature().problem("the document", trusted.orElseThrow()));
@@ -71,6 +74,10 @@ public record DocumentScan(
             throw new DocumentException(problem.get());
         }
         return document.map(Document::content);
+    }
+
+    boolean revokes(SignatureStatus signature) {
+        return trusted.filter(signature::isRevokedBy).isPresent();
     }
 
     boolean trusts(SignatureStatus signature) {

@@ -6,6 +6,7 @@ import com.google.common.primitives.Bytes;
 
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.DocumentException;
+import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
@@ -226,18 +227,32 @@ public final class RecordIndex {
     }
 
     private Map<Version, byte[]> download() throws IOException {
+        return readStored().map(StoredIndex::records).orElse(Map.of());
+    }
+
+    /// Returns the signature of the stored index, if it is trusted.
+    public Optional<SignatureStatus> signature() throws IOException {
+        return readStored().map(StoredIndex::signature);
+    }
+
+    private record StoredIndex(SignatureStatus signature, Map<Version, byte[]> records) {}
+
+    private Optional<StoredIndex> readStored() throws IOException {
         if (signer.isEmpty()) {
-            return Map.of();
+            return Optional.empty();
         }
         try (var in = StoredInput.open(store, layout.index(), SIGNATURE_BYTES + BYTES_MAX)) {
             var signature = in.readNBytes(SIGNATURE_BYTES);
             var content = in.readNBytes(BYTES_MAX);
             var message = message(content);
-            return signer.get().accepted().stream().anyMatch(key -> key.verify(message, signature))
-                    ? decode(content)
-                    : Map.of();
+            return signer.get().andPredecessors().stream()
+                    .filter(key -> key.verify(message, signature))
+                    .map(key -> new SignatureStatus.Signed(key, Sha256.ofBytes(message)))
+                    .filter(signed -> signed.isSignedBy(signer.get()))
+                    .findFirst()
+                    .map(signed -> new StoredIndex(signed, decode(content)));
         } catch (NoSuchFileException | UnreadableException none) {
-            return Map.of();
+            return Optional.empty();
         }
     }
 

@@ -55,6 +55,16 @@ public record RepositoryLayout(String cluster) {
         return new ObjectKey(successions() + HexFormat.of().formatHex(digest) + ".json");
     }
 
+    public String endorsements() {
+        return cluster + "/endorsements/";
+    }
+
+    /// Returns the key of one part of the list of the objects that a signing key endorses.
+    public ObjectKey endorsement(VerifyingKey signer, int part) {
+        return new ObjectKey(
+                "%s%s-%d.json".formatted(endorsements(), Sha256.ofBytes(signer.encoded()), part));
+    }
+
     public ObjectKey lineage(LineageId lineage) {
         return key("lineages/%s.json".formatted(lineage));
     }

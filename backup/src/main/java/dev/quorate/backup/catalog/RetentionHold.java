@@ -33,6 +33,10 @@ public record RetentionHold(boolean effective, Optional<String> problem) {
             var json = SignedJson.read(store, key);
             var untrusted = json.signatureStatus().problem("the hold", owner);
             if (untrusted.isPresent()) {
+                if (json.signatureStatus().isRevokedBy(owner)) {
+                    // The operator may have placed it after a leak.
+                    return invalidButEffective(untrusted.get());
+                }
                 return json.signatureStatus() instanceof SignatureStatus.Signed
                         ? new RetentionHold(
                                 false, untrusted.map(why -> why + "; the hold is ignored"))

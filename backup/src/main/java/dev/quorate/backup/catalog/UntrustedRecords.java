@@ -49,6 +49,9 @@ public record UntrustedRecords(
     private Optional<String> problem(ObjectKey key) throws IOException {
         try {
             var json = SignedJson.read(store, key);
+            if (json.signatureStatus().isRevokedBy(trusted)) {
+                return Optional.empty();
+            }
             var signatureProblem = json.signatureStatus().problem("the record", trusted);
             return signatureProblem.isPresent()
                             || key.text().startsWith(layout.controlPlaneFiles())

@@ -41,6 +41,11 @@ final class CopyPass {
     private static final int EXAMPLE_LENGTH_MAX = 400;
     private static final int REMEMBERED_MAX = 1_000;
 
+    /// Takes the place of the problem for a revoked object, which is skipped without a report.
+    private static final String REVOKED = "revoked";
+
+    private static final class RevokedException extends IOException {}
+
     final BackupStore source;
     final BackupStore target;
     final RepositoryLayout layout;
@@ -126,6 +131,9 @@ final class CopyPass {
             throw new InterruptedException();
         }
         var known = context.rejected().get(object);
+        if (REVOKED.equals(known)) {
+            return;
+        }
         if (known != null) {
             reject(known);
             return;
@@ -144,15 +152,26 @@ final class CopyPass {
             if (!failure.cold() || !has(object.key())) {
                 reject(Text.shortened(failure.problem(), EXAMPLE_LENGTH_MAX));
             }
+        } catch (RevokedException _) {
+            remember(object, REVOKED);
         } catch (DocumentException | SegmentException invalid) {
+            if (invalid instanceof SegmentException segment
+                    && segment.kind() == SegmentException.Kind.REVOKED) {
+                remember(object, REVOKED);
+                return;
+            }
             var problem =
                     Text.shortened(
                             Text.printable(object.key() + ": " + invalid.getMessage()),
                             EXAMPLE_LENGTH_MAX);
             reject(problem);
-            if (context.rejected().size() < REMEMBERED_MAX) {
-                context.rejected().put(object, problem);
-            }
+            remember(object, problem);
+        }
+    }
+
+    private void remember(StoredObject object, String problem) {
+        if (context.rejected().size() < REMEMBERED_MAX) {
+            context.rejected().put(object, problem);
         }
     }
 
@@ -169,14 +188,18 @@ final class CopyPass {
     }
 
     private Document read(BackupStore store, ObjectKey key) throws IOException {
-        return new Document(SignedJson.readTrusted(store, key, trusted));
+        SignedJson json = SignedJson.read(store, key);
+        if (json.signatureStatus().isRevokedBy(trusted)) {
+            throw new RevokedException();
+        }
+        return new Document(json.requireSigner(trusted));
     }
 
     /// Reads a document of the target. Returns empty if it is missing, invalid or untrusted.
     Optional<Document> inTarget(ObjectKey key) throws IOException {
         try {
             return has(key) ? Optional.of(read(target, key)) : Optional.empty();
-        } catch (NoSuchFileException | DocumentException none) {
+        } catch (NoSuchFileException | DocumentException | RevokedException none) {
             return Optional.empty();
         }
     }

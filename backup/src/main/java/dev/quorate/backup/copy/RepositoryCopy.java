@@ -23,6 +23,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
+import dev.quorate.backup.repository.Endorsements;
 import dev.quorate.backup.repository.Escrow.Position;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Successions;
@@ -95,6 +96,10 @@ public record RepositoryCopy(
         var layout = pass.layout;
         requireOwner();
         pass.listTarget();
+        var endorsements = new Endorsements(source, layout);
+        for (ObjectKey part : endorsements.objects(trusted)) {
+            pass.one(part, _ -> endorsement(pass, endorsements, part));
+        }
         for (var replaced : trusted.predecessors()) {
             pass.one(layout.succession(replaced), object -> succession(pass, object, replaced));
         }
@@ -139,6 +144,15 @@ public record RepositoryCopy(
                             "Nothing was copied.",
                             Remedy.check("choose another directory or prefix for the copy"),
                             failed);
+        }
+    }
+
+    private static void endorsement(CopyPass pass, Endorsements endorsements, ObjectKey key)
+            throws IOException, InterruptedException {
+        if (!pass.has(key)) {
+            Document document = pass.read(key);
+            var _ = endorsements.parse(key, document.json());
+            pass.write(key, document);
         }
     }
 
@@ -218,7 +232,9 @@ public record RepositoryCopy(
 
     private static void lineage(CopyPass pass, ObjectKey key)
             throws IOException, InterruptedException {
-        if (!pass.has(key)) {
+        // The record that replaces a revoked one has the same name and size.
+        if (!pass.has(key)
+                || (pass.trusted.restrictsPredecessors() && pass.inTarget(key).isEmpty())) {
             var document = pass.read(key);
             var layout = pass.layout;
             var expected =

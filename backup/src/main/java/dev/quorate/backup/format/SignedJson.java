@@ -4,6 +4,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.Sha256;
 
 import java.io.IOException;
 import java.util.Base64;
@@ -94,7 +95,7 @@ public record SignedJson(
             }
             var content = CanonicalJson.bytes(fields);
             return key.verify(content, Base64.getDecoder().decode(text))
-                    ? new SignatureStatus.Signed(key)
+                    ? new SignatureStatus.Signed(key, Sha256.ofBytes(content))
                     : new SignatureStatus.Invalid(
                             "it does not match the content and the public key");
         } catch (DocumentException | IllegalArgumentException unusable) {

@@ -55,6 +55,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -371,6 +372,17 @@ public final class ChangeLog {
                     "The segment is not archived yet and remains in the local spool.",
                     Remedy.check("check the backup store")
                             .then(Subcommand.BACKUP_STATUS.on(layout.cluster())));
+        }
+    }
+
+    /// Uploads a segment of a replaced key with the signature of the current key.
+    public void publishSignedBy(LocalSegment segment, SigningKey key)
+            throws IOException, InterruptedException {
+        Path copy = segment.file().resolveSibling(UUID.randomUUID() + ".partial");
+        try {
+            publish(segment.signedBy(key, copy).orElseThrow(() -> damaged(segment)));
+        } finally {
+            Files.deleteIfExists(copy);
         }
     }
 

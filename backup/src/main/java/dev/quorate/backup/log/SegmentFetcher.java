@@ -57,7 +57,7 @@ final class SegmentFetcher {
 
         record Rejected(Unusable why) implements FooterResult {}
 
-        /// The segment was deleted after it was listed, or the store did not return it.
+        /// The segment is revoked, was deleted after it was listed, or the store did not return it.
         record Gone() implements FooterResult {}
     }
 
@@ -97,6 +97,9 @@ final class SegmentFetcher {
             return parseCopy(listed, location, records.findUnreadable(listed), records)
                     .orElseGet(() -> unread(listed, failure, records));
         } catch (SegmentException unusable) {
+            if (unusable.kind() == Kind.REVOKED) {
+                return new FooterResult.Gone();
+            }
             return new FooterResult.Rejected(new Unusable(listed.key(), unusable));
         } catch (NoSuchFileException gone) {
             return new FooterResult.Gone();

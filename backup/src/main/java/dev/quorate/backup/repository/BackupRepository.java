@@ -159,6 +159,10 @@ public final class BackupRepository {
         return new Successions(store, layout);
     }
 
+    public Endorsements endorsements() {
+        return new Endorsements(store, layout);
+    }
+
     public String cluster() {
         return layout.cluster();
     }
@@ -234,13 +238,25 @@ public final class BackupRepository {
         return new ControlPlaneFiles(store, layout);
     }
 
-    /// Records the start of a lineage. An existing record is not changed.
+    /// Records the start of a lineage. An existing record is replaced only if it is revoked.
     public void openLineage(LineageManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
-        store.put(
-                layout.lineage(clusterManifest.lineage()),
-                ObjectSource.of(SignedJson.write(clusterManifest, key)),
-                PutCondition.IF_ABSENT);
+        ObjectKey object = layout.lineage(clusterManifest.lineage());
+        PutCondition condition =
+                isRevoked(object, key) ? PutCondition.ALWAYS : PutCondition.IF_ABSENT;
+        store.put(object, ObjectSource.of(SignedJson.write(clusterManifest, key)), condition);
+    }
+
+    /// A revoked record must not keep the current key from using its name.
+    private boolean isRevoked(ObjectKey object, SigningKey key) throws IOException {
+        try {
+            return key.verifyingKey().restrictsPredecessors()
+                    && SignedJson.read(store, object)
+                            .signatureStatus()
+                            .isRevokedBy(key.verifyingKey());
+        } catch (NoSuchFileException | DocumentException | UnreadableException _) {
+            return false;
+        }
     }
 
     /// Records an operator's choice between branches.
@@ -248,6 +264,9 @@ public final class BackupRepository {
     /// @return false if another choice has taken the same sequence number
     public boolean record(BranchChoice choice, SigningKey key)
             throws IOException, InterruptedException {
+        if (isRevoked(layout.choice(choice), key)) {
+            store.delete(layout.choice(choice));
+        }
         return SmallObject.publish(store, layout.choice(choice), SignedJson.write(choice, key));
     }
 
@@ -336,8 +355,8 @@ public final class BackupRepository {
                     .filter(backup -> backup.manifest().equals(damaged))
                     .findFirst()
                     .flatMap(backup ->
-                            backup.signatureStatus() instanceof SignatureStatus.Signed(var signer)
-                                    ? all.without(backup).latest(signer)
+                            backup.signatureStatus() instanceof SignatureStatus.Signed(var own, _)
+                                    ? all.without(backup).latest(signer.orElse(own))
                                     : Optional.empty())
                     .map(Backup::id);
         } catch (IOException | OperatorException unavailable) {

@@ -179,7 +179,7 @@ public final class EscrowArchive {
         }
         var json = SignedJson.read(signature.content());
         var fields = json.as(Signature.class);
-        if (!(json.signatureStatus() instanceof SignatureStatus.Signed(var signer))
+        if (!(json.signatureStatus() instanceof SignatureStatus.Signed(var signer, _))
                 || !fields.files().equals(archive.digest())) {
             throw new DocumentException("its content does not match its signature");
         }

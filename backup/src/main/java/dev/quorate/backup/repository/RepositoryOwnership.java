@@ -58,7 +58,7 @@ record RepositoryOwnership(
     Optional<VerifyingKey> signer() throws IOException {
         return readableManifest()
                 .flatMap(found ->
-                        found.signatureStatus() instanceof SignatureStatus.Signed(var signer)
+                        found.signatureStatus() instanceof SignatureStatus.Signed(var signer, _)
                                 ? Optional.of(signer)
                                 : Optional.empty());
     }
@@ -122,10 +122,17 @@ record RepositoryOwnership(
             // Another cluster may have claimed the repository first.
             claim = checkedClaim(clusterManifest.uid(), key.verifyingKey());
         }
-        if (claim.own().filter(stored -> stored.sameContentAs(clusterManifest)).isEmpty()) {
+        if (claim.own().filter(stored -> stored.sameContentAs(clusterManifest)).isEmpty()
+                || namesReplacedKey(key.verifyingKey())) {
             store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
         }
         return claim.untrusted();
+    }
+
+    /// A machine without state learns the current key from `cluster.json`.
+    private boolean namesReplacedKey(VerifyingKey own) throws IOException {
+        return own.restrictsPredecessors()
+                && signer().filter(own.predecessors()::contains).isPresent();
     }
 
     Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
@@ -149,6 +156,10 @@ record RepositoryOwnership(
     }
 
     private void requireNoOtherOwner(String uid, VerifyingKey own) throws IOException {
+        if (new Endorsements(store, layout).isPublished(own)) {
+            // The key has taken the repository over, and may endorse none of its backups.
+            return;
+        }
         var backups = new CatalogReader(store, layout, Optional.of(own), index).read().backups();
         if (backups.stream().anyMatch(backup -> backup.signatureStatus().isSignedBy(own))) {
             return;

@@ -16,23 +16,37 @@ import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DigestSet;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
-/// Reads and writes the records in which a signing key endorses the keys that it replaced.
+/// Reads and writes the records in which a signing key names the keys that it replaced.
 ///
-/// The replaced key is lost, so only the new key signs a record, and anyone who can write to the
-/// store can add one. Trust therefore extends only from a key to its predecessors, never to a
-/// successor. The only effect on a replaced key is that its manager stops writing and reports it.
+/// The replaced key may be lost or leaked, so only the new key signs a record, and anyone who can
+/// write to the store can add one. Trust therefore extends only from a key to its [Endorsements],
+/// never to a successor. The only effect on a replaced key is that its manager stops writing and
+/// reports it.
 public record Successions(BackupStore store, RepositoryLayout layout) {
+    /// The predecessors in such a record are trusted for any content.
+    private static final int UNRESTRICTED_FORMAT = 1;
+
+    private static final int FORMAT = 2;
+
+    /// Anyone who can write to the store can make a chain of records longer.
+    private static final int RIVALS_MAX = 32;
+
     /// The content of a succession record.
     ///
     /// @param predecessors public keys in base64
@@ -54,7 +68,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         }
     }
 
-    /// Returns a key that accepts the signers with these fingerprints and their predecessors, or
+    /// Returns a key that accepts the signers with these fingerprints and their endorsements, or
     /// empty if none of them has signed anything in the repository.
     public Optional<VerifyingKey> trust(List<String> fingerprints) throws IOException {
         var signers = successors(key -> fingerprints.contains(key.fingerprint()));
@@ -70,15 +84,34 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
                                             .map(VerifyingKey::fingerprint)
                                             .noneMatch(fingerprints::contains)));
         }
-        return signers.stream()
-                .filter(signer -> fingerprints.contains(signer.fingerprint()))
-                .reduce((one, other) -> one.succeeding(other.accepted()));
+        var named = new LinkedHashSet<VerifyingKey>();
+        for (VerifyingKey signer : signers) {
+            if (fingerprints.contains(signer.fingerprint()) && !named.contains(signer)) {
+                named.add(endorsements().addTo(signer));
+            }
+        }
+        return withoutReplaced(named).stream().reduce(VerifyingKey::or);
     }
 
-    /// Returns the key with the predecessors that it has endorsed.
-    VerifyingKey withPredecessors(VerifyingKey key) throws IOException {
-        return successors(key::equals).stream()
-                .reduce(key, (one, other) -> one.succeeding(other.accepted()));
+    /// Naming a replaced key beside its successor must not make it trusted again.
+    private static List<VerifyingKey> withoutReplaced(Set<VerifyingKey> named) {
+        var current = new ArrayList<>(named);
+        named.forEach(key -> current.removeAll(key.predecessors()));
+        if (current.isEmpty() && !named.isEmpty()) {
+            throw ErrorCode.SIGNER_NOT_KNOWN.error(
+                    "the trusted keys claim to have replaced each other, so one of them has leaked",
+                    Remedy.check("pass only the newest fingerprint with --trust"));
+        }
+        return current;
+    }
+
+    private Endorsements endorsements() {
+        return new Endorsements(store, layout);
+    }
+
+    /// Returns the key with the predecessors and the endorsements that it has stored.
+    public VerifyingKey withPredecessors(VerifyingKey key) throws IOException {
+        return endorsements().addTo(successors(key::equals).stream().reduce(key, VerifyingKey::or));
     }
 
     /// Returns each wanted signer once, with the predecessors of all its records.
@@ -88,12 +121,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
             ConcurrentReads.forEach(
                     objects,
                     object -> readableSuccessor(object.key()).filter(wanted),
-                    found ->
-                            found.ifPresent(key ->
-                                    successors.merge(
-                                            key,
-                                            key,
-                                            (one, other) -> one.succeeding(other.accepted()))));
+                    found -> found.ifPresent(key -> successors.merge(key, key, VerifyingKey::or)));
         }
         return new ArrayList<>(successors.values());
     }
@@ -110,10 +138,16 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     private Optional<VerifyingKey> successor(ObjectKey record) throws IOException {
         try {
             var json = SignedJson.read(store, record);
-            var earlier = json.as(Stored.class).predecessors().stream().map(VerifyingKey::parse);
-            return json.signatureStatus() instanceof SignatureStatus.Signed(var signer)
-                    ? Optional.of(signer.succeeding(earlier.toList()))
-                    : Optional.empty();
+            Stored stored = json.as(Stored.class);
+            List<VerifyingKey> earlier =
+                    stored.predecessors().stream().map(VerifyingKey::parse).toList();
+            if (!(json.signatureStatus() instanceof SignatureStatus.Signed(var signer, _))) {
+                return Optional.empty();
+            }
+            if (stored.format() == UNRESTRICTED_FORMAT) {
+                return Optional.of(signer.succeeding(earlier));
+            }
+            return Optional.of(signer.replacing(earlier, DigestSet.EMPTY));
         } catch (NoSuchFileException | DocumentException | IllegalArgumentException invalid) {
             return Optional.empty();
         }
@@ -122,7 +156,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     /// Finds a record that replaces the trusted key or a predecessor with an untrusted key. Of two
     /// managers that take over at once, the second finds the record of the first.
     public Optional<Replacement> replacement(VerifyingKey trusted) throws IOException {
-        for (var key : trusted.accepted()) {
+        for (var key : trusted.andPredecessors()) {
             var record = layout.succession(key);
             if (store.find(record).isPresent() && !isOwnSuccession(key, trusted)) {
                 return Optional.of(new Replacement(record));
@@ -133,13 +167,18 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
 
     private boolean isOwnSuccession(VerifyingKey replaced, VerifyingKey trusted)
             throws IOException {
+        if (replaced.equals(trusted)) {
+            return false;
+        }
         try {
             return successor(layout.succession(replaced))
-                    .filter(next -> trusted.accepts(next) && next.predecessors().contains(replaced))
+                    .filter(next ->
+                            trusted.andPredecessors().contains(next)
+                                    && next.predecessors().contains(replaced))
                     .isPresent();
         } catch (UnreadableException _) {
-            // Each predecessor has a record, and the current key has none until it is replaced.
-            return trusted.predecessors().contains(replaced);
+            // Each predecessor has a record.
+            return true;
         }
     }
 
@@ -166,16 +205,54 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         }
     }
 
-    /// Stores the missing records of a key's predecessors.
-    void publish(SigningKey key) throws IOException, InterruptedException {
+    /// Stores a key's endorsements, and the missing records of its predecessors.
+    public void publish(SigningKey key) throws IOException, InterruptedException {
+        if (key.verifyingKey().restrictsPredecessors()
+                && replacement(key.verifyingKey()).isEmpty()) {
+            endorsements().publish(key);
+        }
         var earlier = key.verifyingKey().predecessors();
-        var names = earlier.stream().map(VerifyingKey::toBase64).toList();
         for (var predecessor : earlier) {
             var record = layout.succession(predecessor);
-            var content = SignedJson.write(new Stored(1, names), key);
+            var content = signedRecord(key);
             if (store.find(record).isEmpty() && !SmallObject.publish(store, record, content)) {
                 requireCurrent(key.verifyingKey());
             }
         }
+    }
+
+    /// Returns the unknown keys that claim to have replaced a key or its predecessors, directly or
+    /// not.
+    public List<VerifyingKey> rivals(VerifyingKey own) throws IOException {
+        var keys = new ArrayList<>(own.andPredecessors());
+        int known = keys.size();
+        for (int i = 0; i < keys.size() && keys.size() < known + RIVALS_MAX; i++) {
+            readableSuccessor(layout.succession(keys.get(i)))
+                    .filter(next -> !keys.contains(next))
+                    .ifPresent(keys::add);
+        }
+        return List.copyOf(keys.subList(known, keys.size()));
+    }
+
+    /// Stores the records of a key's predecessors, and overwrites those that [#replacement] would
+    /// report.
+    public void impose(SigningKey key) throws IOException, InterruptedException {
+        for (VerifyingKey predecessor : key.verifyingKey().predecessors()) {
+            if (!isOwnSuccession(predecessor, key.verifyingKey())) {
+                store.put(
+                        layout.succession(predecessor),
+                        ObjectSource.of(signedRecord(key)),
+                        PutCondition.ALWAYS);
+            }
+        }
+    }
+
+    private static byte[] signedRecord(SigningKey key) {
+        VerifyingKey own = key.verifyingKey();
+        int format = own.restrictsPredecessors() ? FORMAT : UNRESTRICTED_FORMAT;
+        return SignedJson.write(
+                new Stored(
+                        format, own.predecessors().stream().map(VerifyingKey::toBase64).toList()),
+                key);
     }
 }

@@ -36,6 +36,11 @@ public record ArchiveWatermark(int format, String lineage, long revision, String
         }
     }
 
+    /// Stops expecting any revision in the store, until the next upload.
+    public static void clear(StoredClusterState state) throws IOException {
+        state.store().delete(file(state).key());
+    }
+
     /// Returns whether this watermark applies to the store with the given identity.
     public boolean isOf(String identity) {
         return store.equals(identity);

@@ -4,6 +4,8 @@ import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.ChainKey;
 import dev.quorate.backup.log.segment.SegmentEncryption;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.Cluster;
@@ -23,7 +25,9 @@ import java.util.function.Function;
 /// Stores the chain keys of an encrypted archive in the state, because only the recipients can read
 /// them from the store. If a key is lost, a new chain starts from a snapshot.
 ///
-/// Each lineage has one file: the key in hexadecimal, then one line per recipient.
+/// Each lineage has one file: the key in hexadecimal, then one line per recipient, and after a
+/// rotation one line for the signing key. A chain key may have leaked with the signing key, so it
+/// is replaced too.
 public final class ChainKeys {
     private static final HexFormat HEX = HexFormat.of();
     private static final String DIRECTORY = "chains";
@@ -31,6 +35,7 @@ public final class ChainKeys {
     private final StoredClusterState state;
     private final AgeRecipients recipients;
     private Function<LineageId, ChainKey> newKey = _ -> ChainKey.random();
+    private Optional<VerifyingKey> rotatedSigner = Optional.empty();
 
     /// @param recipients the age recipients, or none for an unencrypted archive
     public ChainKeys(StoredClusterState state, AgeRecipients recipients) {
@@ -45,8 +50,10 @@ public final class ChainKeys {
         var keys =
                 new ChainKeys(
                         cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
+        SigningKey signer = cluster.pki().signer();
+        keys.rotatedSigner =
+                Optional.of(signer.verifyingKey()).filter(VerifyingKey::restrictsPredecessors);
         if (!cluster.can(Capability.PROVISION)) {
-            var signer = cluster.pki().signer();
             keys.newKey =
                     lineage -> {
                         var purpose =
@@ -104,7 +111,7 @@ public final class ChainKeys {
         }
         var lines = new ArrayList<String>();
         lines.add(HEX.formatHex(key.bytes()));
-        lines.addAll(sorted());
+        lines.addAll(validFor());
         DurableFiles.directory(directory);
         DurableFiles.replace(
                 file, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.US_ASCII));
@@ -115,7 +122,7 @@ public final class ChainKeys {
             return Optional.empty();
         }
         var lines = Files.readAllLines(file);
-        return lines.isEmpty() || !lines.subList(1, lines.size()).equals(sorted())
+        return lines.isEmpty() || !lines.subList(1, lines.size()).equals(validFor())
                 ? Optional.empty()
                 : Optional.of(key(lines)).filter(ChainKey::keyed);
     }
@@ -138,5 +145,11 @@ public final class ChainKeys {
 
     private List<String> sorted() {
         return recipients.texts().stream().sorted().distinct().toList();
+    }
+
+    private List<String> validFor() {
+        var lines = new ArrayList<>(sorted());
+        rotatedSigner.ifPresent(signer -> lines.add("signer " + signer.toBase64()));
+        return lines;
     }
 }

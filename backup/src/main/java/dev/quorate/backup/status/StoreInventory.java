@@ -258,6 +258,23 @@ public record StoreInventory(
         return prunedFile(state).readIfValid().map(Pruned::backups).orElse(List.of());
     }
 
+    /// Makes the next scan the baseline. Losses that are already known remain.
+    public void resetBaseline(StoredClusterState state) throws IOException {
+        file(state)
+                .write(
+                        new StoreInventory(
+                                FORMAT,
+                                store,
+                                at,
+                                intactAt,
+                                protection,
+                                Contents.NONE,
+                                missing,
+                                watermark,
+                                newest,
+                                unread));
+    }
+
     /// Stops expecting what is missing.
     public void acceptLoss(StoredClusterState state) throws IOException {
         var none = Contents.NONE;

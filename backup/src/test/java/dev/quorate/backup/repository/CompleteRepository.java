@@ -34,6 +34,7 @@ import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.DigestSet;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -98,7 +99,7 @@ final class CompleteRepository {
         key =
                 ClusterPki.create(state.pki(), CLUSTER, validity, Instant.now())
                         .signer()
-                        .succeeding(List.of(predecessor));
+                        .replacing(List.of(predecessor), DigestSet.EMPTY);
         state.write(spec);
         state.write(
                 new ClusterRecord(
@@ -114,6 +115,7 @@ final class CompleteRepository {
                         store, CLUSTER, key, Files.createDirectory(root.resolve("work")), NOON);
         history.pass(6);
         objects.put("succession", LAYOUT.succession(predecessor));
+        objects.put("endorsement", LAYOUT.endorsement(key.verifyingKey(), 0));
         addRecords(history.snapshots.get(2));
 
         var types =

@@ -19,6 +19,9 @@ import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.retention.RetentionPolicy;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DigestSet;
+import dev.quorate.io.Sha256;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -27,12 +30,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Tests a repository whose signing key is replaced, by its owner or by an attacker.
@@ -66,8 +71,8 @@ class SuccessionsTest {
         assertThat(lastRevision(trust(third))).isEqualTo(oldest.revision() + 60);
         assertThat(stored.backups.log(trust(third)).catalog().problems()).isEmpty();
         assertThat(stored.backups.successions().replacement(trust(third))).isEmpty();
-        assertThat(stored.backups.namedSigner().orElseThrow().accepted())
-                .containsExactlyElementsOf(third.verifyingKey().accepted());
+        assertThat(stored.backups.namedSigner().orElseThrow().andPredecessors())
+                .containsExactlyElementsOf(third.verifyingKey().andPredecessors());
     }
 
     @Test
@@ -85,11 +90,63 @@ class SuccessionsTest {
     }
 
     @Test
+    void replacedKeyIsTrustedForNothingNewEvenIfItIsNamedToo() throws Exception {
+        var before = stored.segments(stored.start(oldest.revision()), 2);
+        SigningKey second = takeOver(first);
+        stored.segments(before.getLast().end(), 2, first);
+        stored.snapshot(NOON.plusSeconds(600), first);
+        SigningKey third = takeOver(second);
+
+        for (VerifyingKey trusted : List.of(trust(second), trust(first, second), trust(third))) {
+            assertThat(lastRevision(trusted)).isEqualTo(oldest.revision() + 20);
+            assertThat(stored.backups.trusting(trusted).catalog().backups())
+                    .extracting(Backup::manifest)
+                    .containsExactly(oldest);
+            assertThat(stored.backups.log(trusted).catalog().problems()).isEmpty();
+        }
+    }
+
+    @Test
+    void takeoverInFormatOneCoversAllObjectsUntilTheNextRotation() throws Exception {
+        SigningKey second = SigningKey.create().succeeding(List.of(first.verifyingKey()));
+        claim(second);
+        var before = stored.segments(stored.start(oldest.revision()), 2);
+        SigningKey third = takeOver(second);
+        stored.segments(before.getLast().end(), 2, first);
+
+        assertThat(lastRevision(trust(second))).isEqualTo(oldest.revision() + 40);
+        assertThat(lastRevision(trust(third))).isEqualTo(oldest.revision() + 20);
+    }
+
+    @Test
+    void longListOfEndorsementsIsStoredInParts() throws Exception {
+        DigestSet digests =
+                DigestSet.of(
+                        IntStream.range(0, 60_001)
+                                .mapToObj(i -> Sha256.ofBytes(BigInteger.valueOf(i).toByteArray()))
+                                .toList());
+        SigningKey second = SigningKey.create().replacing(List.of(first.verifyingKey()), digests);
+
+        stored.backups.successions().publish(second);
+
+        assertThat(trust(second).endorsed().encoded()).isEqualTo(digests.encoded());
+    }
+
+    @Test
+    void revokedHoldStillProtectsItsBackup() throws Exception {
+        SigningKey second = takeOver(first);
+
+        stored.backups.hold(oldest, "wanted", first);
+
+        assertThat(stored.backups.held(oldest, second.verifyingKey())).isTrue();
+    }
+
+    @Test
     void trustsOnlyKeysThatSignedSomething() throws Exception {
         var unknown = SigningKey.create();
 
         assertThat(stored.backups.successions().trust(fingerprints(unknown))).isEmpty();
-        assertThat(trust(unknown, first).accepted()).containsExactly(first.verifyingKey());
+        assertThat(trust(unknown, first).andPredecessors()).containsExactly(first.verifyingKey());
     }
 
     @Test
@@ -156,7 +213,7 @@ class SuccessionsTest {
 
     @Test
     void secondOfTwoConcurrentTakeoversIsRefused() throws Exception {
-        var late = SigningKey.create().succeeding(trust(first).accepted());
+        var late = SigningKey.create().succeeding(trust(first).andPredecessors());
         var winner = takeOver(first);
 
         expectStopped(first, () -> claim(late));
@@ -167,11 +224,18 @@ class SuccessionsTest {
     void successorRestoresDeletedRecord() throws Exception {
         var second = takeOver(first);
         Files.delete(record(first));
-        assertThat(trust(second).accepts(first.verifyingKey())).isFalse();
+        Files.delete(
+                root.resolve("store")
+                        .resolve(
+                                new RepositoryLayout(CLUSTER)
+                                        .endorsement(second.verifyingKey(), 0)
+                                        .text()));
+        assertThat(stored.catalog().latest(trust(second))).isEmpty();
 
         claim(second);
 
-        assertThat(trust(second).accepts(first.verifyingKey())).isTrue();
+        assertThat(record(first)).exists();
+        assertThat(stored.catalog().latest(trust(second))).isPresent();
     }
 
     /// Either would keep a real successor from storing its record, so neither may be ignored.
@@ -197,7 +261,7 @@ class SuccessionsTest {
         Files.writeString(
                 record(first), text.replace(first.verifyingKey().toBase64(), attacker.toBase64()));
 
-        assertThat(trust(second).accepts(attacker)).isFalse();
+        assertThat(trust(second).predecessors()).doesNotContain(attacker);
     }
 
     private void expectStopped(SigningKey replaced, ThrowingCallable write) {
@@ -213,7 +277,13 @@ class SuccessionsTest {
     }
 
     private SigningKey takeOver(SigningKey earlier) throws Exception {
-        var next = SigningKey.create().succeeding(trust(earlier).accepted());
+        var scan = new EndorsementScan(CLUSTER, trust(earlier), Optional.empty());
+        scan.add(
+                stored.store,
+                new StoreAddress.Directory(root.resolve("store")),
+                stored.backups.index());
+        SigningKey next =
+                SigningKey.create().replacing(trust(earlier).andPredecessors(), scan.endorsed());
         claim(next);
         return next;
     }

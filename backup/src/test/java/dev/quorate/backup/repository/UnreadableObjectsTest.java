@@ -85,7 +85,8 @@ class UnreadableObjectsTest {
     @Test
     void noTypeOfObjectIsDamagedOrMissingBecauseItIsUnreadable() throws Exception {
         // Verification does not need the content of these.
-        var unchecked = Set.of("escrowSequence", "index", "part", "pruned", "succession");
+        var unchecked =
+                Set.of("endorsement", "escrowSequence", "index", "part", "pruned", "succession");
         for (var object : stored.objects.entrySet()) {
             var repository =
                     stored.withoutIndex(

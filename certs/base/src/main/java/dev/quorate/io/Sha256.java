@@ -36,6 +36,10 @@ public record Sha256(String hex) {
         }
     }
 
+    public static Sha256 ofBytes(byte[] content) {
+        return new Sha256(HexFormat.of().formatHex(newDigest().digest(content)));
+    }
+
     /// Completes a digest from [#newDigest].
     public static Sha256 of(MessageDigest digest) {
         return new Sha256(HexFormat.of().formatHex(digest.digest()));

@@ -167,13 +167,15 @@ final class ArchiveLoop implements Runnable {
         }
     }
 
-    /// Writes heartbeats until the archiver exits, a stop is requested or the spec changes.
+    /// Writes heartbeats until the archiver exits, a stop is requested, or the spec or the signing
+    /// key changes.
     private void supervise(Cluster cluster, Session session, Thread thread, List<StateStamp> stamp)
             throws IOException, InterruptedException {
         var gapsScanned = -1;
         while (thread.isAlive()
                 && !automation.watch(state).stopping()
-                && stamp.equals(state.stamp())) {
+                && stamp.equals(state.stamp())
+                && !session.hasReplacedKey()) {
             var status = session.status();
             if (inherited.observe(status)) {
                 retry.reset();

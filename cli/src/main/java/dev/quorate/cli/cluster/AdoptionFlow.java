@@ -6,6 +6,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.AdoptionService.Adopted;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
+import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
@@ -33,7 +34,7 @@ record AdoptionFlow(
     /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
     ///
     /// @param ask whether to ask for confirmation
-    int adopt(ClusterSpec spec, Map<Path, String> secrets, List<String> trust, boolean ask)
+    int adopt(ClusterSpec spec, Map<Path, String> secrets, AdoptionService.Trust trust, boolean ask)
             throws IOException, InterruptedException {
         var plan = service.plan(spec, secrets, trust, terminal);
         var found = plan.summary();
@@ -45,6 +46,9 @@ record AdoptionFlow(
                                 Text.size(found.dbSize()),
                                 found.revision()));
         terminal.note("Backups    " + found.store() + (found.encrypted() ? ", encrypted" : ""));
+        plan.endorsement()
+                .ifPresent(
+                        objects -> EndorsementView.print(terminal, objects, trust.leakedSince()));
         found.warnings()
                 .forEach(warning ->
                         Text.wrapped("warning: " + warning, "         ").forEach(terminal::note));
@@ -93,13 +97,10 @@ record AdoptionFlow(
                             + String.join(", ", adopted.earlierSigners()));
         }
         terminal.data("");
-        terminal.data(
-                "Store this command outside this machine. It restores the latest point on any machine that can read the store%s:"
-                        .formatted(
-                                adopted.summary().encrypted()
-                                        ? " (replace FILE with the age identity file)"
-                                        : ""));
-        terminal.data("  " + adopted.restoreCommand());
+        adopted.restoreCommand().lines().forEach(terminal::data);
+        if (!adopted.recoveryCommand().equals(adopted.restoreCommand())) {
+            adopted.recoveryCommand().lines().forEach(terminal::data);
+        }
     }
 
     /// Checks a changed spec and, unless this is a dry run, stores it.

@@ -5,12 +5,14 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.EscrowOption;
+import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
@@ -28,8 +30,10 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -79,6 +83,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     @Mixin private ConnectionOptions connection;
     @Mixin private StoreOptions store;
     @Mixin private TrustOption trust;
+    @Mixin private LeakOption leak;
     @Mixin private EscrowOption escrow;
 
     @Option(
@@ -155,6 +160,11 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         if (address.isEmpty() && !trust.fingerprints().isEmpty()) {
             throw usageError("--trust requires --store, the location of the existing backups");
         }
+        Optional<Instant> leakedSince =
+                leak.since(spec.commandLine(), services().clock().instant());
+        if (leakedSince.isPresent() && trust.fingerprints().isEmpty()) {
+            throw usageError("--leaked-since requires --trust, the fingerprint of the leaked key");
+        }
         var escrowKeys = escrow.recipients(spec.commandLine());
         var service = services().adoption();
         var nodes = new NodeDiscovery(clusters(), name);
@@ -186,7 +196,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                     .adopt(
                             service.spec(name, external, address, keys).withEscrow(escrowKeys),
                             secrets,
-                            trust.fingerprints(),
+                            new AdoptionService.Trust(trust.fingerprints(), leakedSince),
                             true);
         } catch (OperatorException refused) {
             var takeover =

@@ -2,7 +2,9 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.ChangeCommand;
@@ -11,6 +13,7 @@ import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -24,7 +27,6 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -83,7 +85,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         if (external.isPresent()) {
             return new AdoptionFlow(
                             services().adoption(), terminal, change, output.format, caller())
-                    .adopt(external.get(), Map.of(), List.of(), false);
+                    .adopt(external.get(), Map.of(), AdoptionService.Trust.NONE, false);
         }
         var name = request.name();
         var plan = creator.plan(request, change.lockTimeout(), terminal);
@@ -117,6 +119,9 @@ public final class ClusterCreateCommand extends ChangeCommand {
             print(
                     creator.apply(plan, change.timeouts(), caller(), terminal),
                     "Cluster \"%s\" created".formatted(name));
+            try (Cluster cluster = clusters().open(name)) {
+                RecoveryCommand.of(cluster).lines().forEach(terminal::note);
+            }
             if (EscrowService.missing(plan.spec())) {
                 terminal.warning("without an escrow, the CAs are lost if this machine is lost");
                 terminal.next(EscrowService.enable(name));

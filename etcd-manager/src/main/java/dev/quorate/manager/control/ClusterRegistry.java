@@ -312,28 +312,27 @@ public final class ClusterRegistry {
     /// continues its backups.
     ///
     /// @param secrets the credentials to store in the cluster's directory, by file
-    /// @param replaced the signer of the repository to take over; the cluster then starts with a
-    ///   new key and new records
+    /// @param successor the new key with which a repository is taken over; the cluster then starts
+    ///   with new records
     /// @param incarnation the incarnation of a lineage in that repository to continue
     public Cluster adopt(
             ClusterSpec spec,
             Map<Path, String> secrets,
-            Optional<VerifyingKey> replaced,
+            Optional<SigningKey> successor,
             Optional<String> incarnation)
             throws IOException {
         try (var _ = managerState.lock()) {
             requireAdoptable(spec);
             Optional<ClusterRecord> before =
-                    replaced.isEmpty() ? adoptedBefore(spec.name()) : Optional.empty();
+                    successor.isEmpty() ? adoptedBefore(spec.name()) : Optional.empty();
             var known = managerState.cluster(spec.name());
             if (known.isPresent() && before.isEmpty()) {
                 managerState.retire(spec.name(), known.get().record().uid());
             }
             var state = managerState.newCluster(spec.name());
             var pki = state.pki();
-            if (replaced.isPresent()) {
-                var key = SigningKey.create().succeeding(replaced.get().accepted());
-                state.changePki(() -> ClusterPki.importSigner(pki, key));
+            if (successor.isPresent()) {
+                state.changePki(() -> ClusterPki.replaceSigner(pki, successor.get()));
             }
             state.changePki(() -> ClusterPki.createSigner(pki));
             state.writeCredentials(secrets);
@@ -388,9 +387,7 @@ public final class ClusterRegistry {
             }
             state.write(spec);
             if (before.isEmpty()) {
-                // Changing this derivation would separate existing clusters from their backups.
-                var seed = "%s/%s".formatted(stored.fingerprint(), name);
-                var uid = UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8));
+                UUID uid = derivedUid(stored, name);
                 state.write(KnownMembers.NONE);
                 state.write(
                         new ClusterRecord(
@@ -408,6 +405,20 @@ public final class ClusterRegistry {
             }
             return connector.open(managerState, state);
         }
+    }
+
+    /// Changing this derivation would separate existing clusters from their backups.
+    private static UUID derivedUid(VerifyingKey key, String name) {
+        String seed = "%s/%s".formatted(key.fingerprint(), name);
+        return UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /// Returns whether [#register] has created the cluster, so that its key is kept outside the
+    /// state.
+    public static boolean hasGivenKey(Cluster cluster) throws IOException {
+        return derivedUid(cluster.pki().signer().verifyingKey(), cluster.name())
+                .toString()
+                .equals(cluster.record().uid());
     }
 
     /// Returns the record of the external cluster with this name, even if it was forgotten.

@@ -57,6 +57,10 @@ public record Segment(
     }
 
     Segment with(long size, ChainHash content) {
+        return with(size, content, signer);
+    }
+
+    Segment with(long size, ChainHash content, VerifyingKey key) {
         return new Segment(
                 lineage,
                 first,
@@ -74,7 +78,7 @@ public record Segment(
                 bodyBytes,
                 content,
                 encryption,
-                signer,
+                key,
                 keyspace);
     }
 

@@ -19,6 +19,8 @@ public final class SegmentException extends IOException {
         BAD_SIGNATURE("has an invalid signature"),
         /// The segment is intact but signed by an untrusted key.
         FOREIGN("is signed by another key"),
+        /// The segment is intact, but its key was replaced by one that does not endorse it.
+        REVOKED("is signed by a replaced key"),
         /// The segment is intact but stored under another segment's name.
         MISPLACED("is stored under the wrong name"),
         /// The segment is intact, but its changes were made to different data.

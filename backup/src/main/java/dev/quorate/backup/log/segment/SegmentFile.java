@@ -6,6 +6,7 @@ import com.google.common.io.ByteStreams;
 import dev.quorate.Text;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
@@ -127,7 +128,11 @@ public final class SegmentFile {
 
     public static void requireSigner(Segment segment, VerifyingKey trusted)
             throws SegmentException {
-        if (!trusted.accepts(segment.signer())) {
+        SignatureStatus signature = SegmentFooter.signature(segment);
+        if (signature.isRevokedBy(trusted)) {
+            throw new SegmentException(Kind.REVOKED, "the current key does not endorse it");
+        }
+        if (!signature.isSignedBy(trusted)) {
             throw new SegmentException(Kind.FOREIGN, "that key is not trusted");
         }
     }

@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.segment.SegmentException.Kind;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -49,6 +51,14 @@ public final class SegmentFooter {
                 .putInt(length)
                 .putInt(SegmentFormat.END_MAGIC);
         return Arrays.copyOf(buffer.array(), length);
+    }
+
+    /// Describes the signature of a footer that [#decode] has verified. The footer has the digest
+    /// of the body.
+    public static SignatureStatus.Signed signature(Segment segment) {
+        var signed = ByteBuffer.allocate(bytes(segment) - SegmentFormat.FRAME_HEAD_BYTES);
+        put(segment, segment.objectBytes(), signed);
+        return new SignatureStatus.Signed(segment.signer(), Sha256.ofBytes(signed.array()));
     }
 
     /// Returns the number of bytes before the signature, including the frame header.

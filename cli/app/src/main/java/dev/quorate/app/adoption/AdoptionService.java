@@ -15,13 +15,16 @@ import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.ControlPlaneBackup;
+import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.backup.SuccessorKey;
 import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.store.BackupStore;
@@ -48,6 +51,7 @@ import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
@@ -57,6 +61,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -83,8 +88,9 @@ import java.util.function.UnaryOperator;
 /// [#apply] then makes the changes:
 ///
 /// 5. Check the store again, and write and delete a test object.
-/// 6. For a takeover, forget any registration of this name, because its key does not own the store.
-///    That deletes its copied credentials, which the next step saves again.
+/// 6. For a takeover, store the list of the objects that the new key endorses. Then forget any
+///    registration of this name, because its key does not own the store. That deletes its copied
+///    credentials, which the next step saves again.
 /// 7. Register the cluster: save its signing key, credentials, spec and record. **This is the point
 ///    of no return:** a running daemon starts to back it up, and a later failure leaves it
 ///    registered until [#forget].
@@ -102,10 +108,7 @@ public record AdoptionService(
     private static final ObjectKey ACCESS_CHECK = new ObjectKey("quorate-access-check.txt");
 
     private static final Set<ErrorCode> NOT_OWNER =
-            Set.of(
-                    ErrorCode.STORE_OF_ANOTHER_CLUSTER,
-                    ErrorCode.SIGNER_REPLACED,
-                    ErrorCode.STORE_DOCUMENT_DAMAGED);
+            Set.of(ErrorCode.STORE_OF_ANOTHER_CLUSTER, ErrorCode.STORE_DOCUMENT_DAMAGED);
 
     /// A running daemon starts its own first snapshot as soon as the cluster is registered.
     private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(30);
@@ -124,12 +127,28 @@ public record AdoptionService(
             boolean encrypted,
             List<String> warnings) {}
 
+    /// The existing backups that the operator trusts.
+    ///
+    /// @param fingerprints the keys that may have signed them
+    /// @param leakedSince objects that a store has received since then are not trusted
+    public record Trust(List<String> fingerprints, Optional<Instant> leakedSince) {
+        public static final Trust NONE = new Trust(List.of(), Optional.empty());
+
+        boolean isEmpty() {
+            return fingerprints.isEmpty();
+        }
+    }
+
     /// An adoption that has passed its checks.
     ///
     /// @param secrets the credentials to save in the state directory, by file
-    /// @param trust the fingerprints that may have signed the backups in the store
+    /// @param endorsement what the new key of a takeover would endorse
     public record Plan(
-            Summary summary, ClusterSpec spec, Map<Path, String> secrets, List<String> trust) {
+            Summary summary,
+            ClusterSpec spec,
+            Map<Path, String> secrets,
+            Trust trust,
+            Optional<EndorsementScan.Summary> endorsement) {
         @Override
         public String toString() {
             return summary.toString();
@@ -141,12 +160,14 @@ public record AdoptionService(
     /// @param signer the fingerprint of the key that signs the backups
     /// @param earlierSigners the fingerprints of the keys that it replaced
     /// @param restoreCommand restores the latest point on a machine without this state directory
+    /// @param recoveryCommand see [RecoveryCommand#of]
     public record Adopted(
             @JsonUnwrapped Summary summary,
             BackupInfo backup,
             String signer,
             List<String> earlierSigners,
-            String restoreCommand,
+            RecoveryCommand restoreCommand,
+            RecoveryCommand recoveryCommand,
             @JsonIgnore boolean daemonRunning) {}
 
     /// The result of `cluster forget`, or of applying a spec.
@@ -192,7 +213,7 @@ public record AdoptionService(
     public Plan plan(
             ClusterSpec requested,
             Map<Path, String> secrets,
-            List<String> trust,
+            Trust trust,
             ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterRegistry registry = clusters.registry();
@@ -209,7 +230,21 @@ public record AdoptionService(
             checkStore(spec, trust, /* write= */ false, progress);
         }
         List<String> warnings = warnings(spec, etcd, takeover);
-        return new Plan(summary(spec, etcd, warnings), spec, secrets, trust);
+        if (trust.leakedSince().isPresent() && takeover.isEmpty()) {
+            warnings.add(
+                    "--leaked-since has no effect, because this manager already owns the backups;"
+                            + " to exclude objects now, run: "
+                            + Subcommand.CERTS_ROTATE_SIGNING_KEY
+                                    .on(spec.name())
+                                    .with("--leaked-since", trust.leakedSince().get())
+                                    .text());
+        }
+        return new Plan(
+                summary(spec, etcd, warnings),
+                spec,
+                secrets,
+                trust,
+                takeover.map(found -> found.successor().summary()));
     }
 
     /// Registers the cluster, then takes and verifies a first backup. Repeating it is harmless.
@@ -218,6 +253,9 @@ public record AdoptionService(
         ClusterSpec spec = plan.spec();
         Optional<Takeover> takeover = checkStore(spec, plan.trust(), /* write= */ true, progress);
         if (takeover.isPresent()) {
+            SuccessorKey successor = takeover.get().successor();
+            successor.write(
+                    repository -> repository.endorsements().publish(successor.key()), progress);
             forgetIfRegistered(spec.name(), caller);
         }
         try (Cluster cluster = saveRegistration(plan, takeover)) { // The point of no return.
@@ -236,7 +274,7 @@ public record AdoptionService(
     }
 
     private Optional<Takeover> findTakeover(
-            ClusterSpec requested, List<String> trust, ProgressListener progress)
+            ClusterSpec requested, Trust trust, ProgressListener progress)
             throws IOException, InterruptedException {
         if (trust.isEmpty()) {
             return Optional.empty();
@@ -249,7 +287,7 @@ public record AdoptionService(
             ClusterSpec requested,
             Optional<Takeover> takeover,
             Optional<ClusterSpec> registered,
-            List<String> trust)
+            Trust trust)
             throws IOException {
         Optional<ClusterSpec> earlier = Optional.empty();
         if (takeover.isPresent()) {
@@ -285,10 +323,11 @@ public record AdoptionService(
         var warnings = new ArrayList<>(etcd.warnings());
         takeover.ifPresent(found ->
                 warnings.add(
-                        "the existing backups continue under a new signing key, with %s retention and encryption; a manager that still has the key %s stops writing"
+                        "the existing backups continue under a new signing key, with %s retention and encryption; objects that the key %s signs from now on are not trusted"
                                 .formatted(
                                         found.spec().isPresent() ? "their earlier" : "the default",
                                         found.earlier().fingerprint())));
+        takeover.ifPresent(found -> warnings.addAll(found.successor().warnings()));
         clusters.managerState().sharing().warning(spec).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
         if (!encrypted(spec)) {
@@ -362,7 +401,7 @@ public record AdoptionService(
     /// @param write whether to also create and delete an object
     /// @return the takeover that the repository needs, if any
     private Optional<Takeover> checkStore(
-            ClusterSpec spec, List<String> trust, boolean write, ProgressListener progress)
+            ClusterSpec spec, Trust trust, boolean write, ProgressListener progress)
             throws IOException, InterruptedException {
         if (spec.backup().store().isEmpty()) {
             return Optional.empty();
@@ -376,21 +415,30 @@ public record AdoptionService(
         try (var _ = progress.task("Checking the backup store");
                 BackupStore store = openStore(address, assigned)) {
             var repository = BackupRepository.open(store, spec.name());
-            VerifyingKey trusted = trust.isEmpty() ? null : Takeover.trusted(repository, trust);
+            VerifyingKey trusted =
+                    trust.isEmpty() ? null : Takeover.trusted(repository, trust.fingerprints());
             Optional<Takeover> takeover = Optional.empty();
-            try {
-                repository.requireOwner(
-                        before.map(ClusterRecord::uid).orElse(""), key.verifyingKey());
-            } catch (OperatorException foreign) {
-                if (trusted == null || !NOT_OWNER.contains(foreign.code())) {
-                    throw foreign;
-                }
+            String uid = before.map(ClusterRecord::uid).orElse("");
+            if (trusted == null) {
+                repository.requireOwner(uid, key.verifyingKey());
+            } else if (!owns(repository, uid, key.verifyingKey())) {
+                ManagerState state = clusters.managerState();
+                var successor =
+                        new SuccessorKey(
+                                repositories.stores(),
+                                spec.name(),
+                                trusted,
+                                trust.leakedSince(),
+                                state.stateStore().shared());
+                successor.scanPrimary(
+                        address, store, repository.indexed(trusted, Optional.empty()).index());
                 takeover =
                         Optional.of(
                                 Takeover.of(
                                         repository,
                                         trusted,
-                                        new SpecReader(clusters.managerState().store())));
+                                        successor,
+                                        new SpecReader(state.store())));
             }
             if (write) {
                 checkWriteAccess(store, progress);
@@ -408,6 +456,22 @@ public record AdoptionService(
                             renameOrTakeOver(spec.name(), address),
                             problem)
                     .as(Failure.REFUSED);
+        }
+    }
+
+    private static boolean owns(BackupRepository repository, String uid, VerifyingKey key)
+            throws IOException {
+        if (repository.successions().replacement(key).isPresent()) {
+            return false;
+        }
+        try {
+            repository.requireOwner(uid, key);
+            return true;
+        } catch (OperatorException foreign) {
+            if (NOT_OWNER.contains(foreign.code())) {
+                return false;
+            }
+            throw foreign;
         }
     }
 
@@ -448,10 +512,10 @@ public record AdoptionService(
     }
 
     private Cluster saveRegistration(Plan plan, Optional<Takeover> takeover) throws IOException {
-        Optional<VerifyingKey> replacedKey = takeover.map(Takeover::earlier);
+        Optional<SigningKey> successor = takeover.map(found -> found.successor().key());
         Optional<String> incarnation =
                 takeover.flatMap(Takeover::lineage).map(LineageManifest::token);
-        return clusters.registry().adopt(plan.spec(), plan.secrets(), replacedKey, incarnation);
+        return clusters.registry().adopt(plan.spec(), plan.secrets(), successor, incarnation);
     }
 
     /// From here on, the earlier fingerprint may be outdated even if the backup fails.
@@ -485,28 +549,19 @@ public record AdoptionService(
             created.caveats().forEach(progress::warning);
             VerifyingKey key = scope.trustedKey().orElseThrow();
             String signer = key.fingerprint();
-            String restore = restoreToFile(plan.summary(), scope.address(), signer).text();
+            Cluster cluster = scope.cluster().orElseThrow();
             return new Adopted(
                     plan.summary(),
                     created.backup(),
                     signer,
                     key.predecessors().stream().map(VerifyingKey::fingerprint).toList(),
-                    restore,
-                    scope.cluster().orElseThrow().daemon().isPresent());
+                    RecoveryCommand.restore(cluster),
+                    RecoveryCommand.of(cluster),
+                    cluster.daemon().isPresent());
         } catch (OperatorException failed) {
             throw failed.withUnchanged("The cluster is registered, but the first backup failed.")
                     .withRemedy(failed.remedy().then(Subcommand.BACKUP_NOW.on(spec.name())));
         }
-    }
-
-    private static Remedy restoreToFile(Summary cluster, StoreAddress store, String signer) {
-        Remedy restore =
-                Subcommand.RESTORE_RUN
-                        .on(cluster.name())
-                        .with("--latest", "--to-file", cluster.name() + ".db")
-                        .withAll(store.arguments())
-                        .with("--trust", signer);
-        return cluster.encrypted() ? restore.with("--identity", "FILE") : restore;
     }
 
     /// Registers external clusters with a given signing key, without contacting etcd or a store.
@@ -576,7 +631,7 @@ public record AdoptionService(
                         .forEach(progress::warning);
             }
             if (!desired.backup().store().equals(current.backup().store())) {
-                checkStore(desired, List.of(), false, progress);
+                checkStore(desired, Trust.NONE, false, progress);
             }
         } catch (OperatorException problem) {
             throw problem.withUnchanged("Nothing was changed.");

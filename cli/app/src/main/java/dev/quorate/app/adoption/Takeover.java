@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.app.backup.SuccessorKey;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.certs.VerifyingKey;
@@ -21,11 +22,13 @@ import java.util.Optional;
 /// The continuation of a repository whose signing key is not in the state directory.
 ///
 /// @param earlier the key that the operator trusts, with its predecessors
+/// @param successor the new key. The lineage and the spec come only from objects that it endorses.
 /// @param lineage the newest lineage, which continues if etcd still has the same history
 /// @param spec the spec as of the last backup
 /// @param encrypted whether the newest trusted backup is encrypted
 record Takeover(
         VerifyingKey earlier,
+        SuccessorKey successor,
         Optional<LineageManifest> lineage,
         Optional<ClusterSpec> spec,
         boolean encrypted) {
@@ -49,7 +52,11 @@ record Takeover(
 
     /// @throws OperatorException if the key was replaced before, the store does not return the
     ///   earlier settings, or the cluster must be recovered from its escrow
-    static Takeover of(BackupRepository repository, VerifyingKey earlier, SpecReader reader)
+    static Takeover of(
+            BackupRepository repository,
+            VerifyingKey earlier,
+            SuccessorKey successor,
+            SpecReader reader)
             throws IOException {
         var replaced = repository.successions().replacement(earlier);
         if (replaced.isPresent()) {
@@ -61,20 +68,14 @@ record Takeover(
         }
         // Without the earlier settings, the new manager would prune by the default retention.
         var _ = repository.untrustedClusterManifest(earlier);
-        var lineages = repository.lineages(earlier);
+        Optional<ClusterSpec> spec = storedSpec(repository, successor.key().verifyingKey(), reader);
+        spec.flatMap(found -> found.backup().secondary()).ifPresent(successor::scanSecondary);
+        VerifyingKey next = successor.key().verifyingKey();
+        var lineages = repository.lineages(next);
         lineages.unread().requireNone("cannot continue the backups");
-        var spec =
-                repository
-                                        .spec(earlier)
-                                        .map(text -> reader.readStored("cluster.json", text))
-                                        .orElse(null)
-                                instanceof SpecResult.Valid(var valid)
-                        ? Optional.of(valid)
-                        : Optional.<ClusterSpec>empty();
-        if (spec.filter(
-                        old ->
-                                old.can(Capability.ISSUE_CERTIFICATES)
-                                        && !old.backup().escrow().isEmpty())
+        if (storedSpec(repository, earlier, reader)
+                .filter(old ->
+                        old.can(Capability.ISSUE_CERTIFICATES) && !old.backup().escrow().isEmpty())
                 .isPresent()) {
             throw refused(
                     ErrorCode.NOT_APPLICABLE,
@@ -86,14 +87,32 @@ record Takeover(
         }
         return new Takeover(
                 earlier,
+                successor,
                 lineages.manifests().stream().max(Comparator.comparing(LineageManifest::openedAt)),
                 spec,
-                repository
-                        .trusting(earlier)
-                        .catalog()
-                        .latest(earlier)
-                        .filter(backup -> backup.manifest().encryption().isPresent())
-                        .isPresent());
+                isEncrypted(repository, next) || isEncrypted(repository, earlier));
+    }
+
+    private static boolean isEncrypted(BackupRepository repository, VerifyingKey trusted)
+            throws IOException {
+        return repository
+                .trusting(trusted)
+                .catalog()
+                .latest(trusted)
+                .filter(backup -> backup.manifest().encryption().isPresent())
+                .isPresent();
+    }
+
+    private static Optional<ClusterSpec> storedSpec(
+            BackupRepository repository, VerifyingKey trusted, SpecReader reader)
+            throws IOException {
+        Optional<String> text = repository.spec(trusted);
+        if (text.isPresent()
+                && reader.readStored("cluster.json", text.get())
+                        instanceof SpecResult.Valid(var spec)) {
+            return Optional.of(spec);
+        }
+        return Optional.empty();
     }
 
     /// Refuses to stop encrypting because `cluster.json` was deleted or damaged in the store.

@@ -52,6 +52,11 @@ public record ArchivingService(
             return archiver.archiver();
         }
 
+        /// See [ClusterArchiver#hasReplacedKey].
+        public boolean hasReplacedKey() throws IOException {
+            return archiver.hasReplacedKey();
+        }
+
         public void stop() {
             archiver.archiver().stop();
         }

@@ -14,6 +14,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -44,6 +45,10 @@ public final class SecondaryCopier {
     private final AutomationService automation;
     private final StoredClusterState state;
     private final Map<StoredObject, String> rejected = new HashMap<>();
+
+    /// A copy that overlaps with a rotation rejects the objects of the new key.
+    private Optional<VerifyingKey> rejectedBy = Optional.empty();
+
     private Set<LogCatalog.Entry> redundant = Set.of();
     private Deadline cleanupDue = Deadline.after(MergedSegmentCleaner.EVERY);
 
@@ -94,6 +99,10 @@ public final class SecondaryCopier {
         var status = SecondaryStatus.read(state, to);
         try (var cluster = automation.open(state);
                 var scope = BackupScope.openConfigured(automation.stores(), cluster)) {
+            if (!scope.signer().equals(rejectedBy)) {
+                rejected.clear();
+                rejectedBy = scope.signer();
+            }
             var copied =
                     new CopyService(scope, automation.clock())
                             .copy(to, rejected, this::gate, ProgressListener.NONE);

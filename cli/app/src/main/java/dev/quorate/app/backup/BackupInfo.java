@@ -69,8 +69,8 @@ public record BackupInfo(
         var signer =
                 switch (backup.signatureStatus()) {
                     case SignatureStatus.Signed _ when !scope.verified() -> "unverified";
-                    case SignatureStatus.Signed(var key) ->
-                            scope.requireTrust().accepts(key) ? OWN : "other";
+                    case SignatureStatus.Signed signed ->
+                            signed.isSignedBy(scope.requireTrust()) ? OWN : "other";
                     case SignatureStatus.Unsigned _ -> "none";
                     case SignatureStatus.Invalid _ -> "forged";
                 };
@@ -107,9 +107,9 @@ public record BackupInfo(
                         .map(encryption -> new Encryption("age", encryption.recipients())),
                 new Signature(
                         signer,
-                        backup.signatureStatus() instanceof SignatureStatus.Signed(var key)
+                        backup.signatureStatus() instanceof SignatureStatus.Signed(var key, _)
                                         && scope.trustedKey()
-                                                .filter(trustedKey -> trustedKey.accepts(key))
+                                                .filter(backup.signatureStatus()::isSignedBy)
                                                 .isPresent()
                                 ? Optional.of(key.fingerprint())
                                 : Optional.empty()),

@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.copy.RepositoryCopy;
+import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
@@ -94,7 +95,9 @@ public record CopyService(BackupScope scope, InstantSource clock) {
         if (scope.cluster().isPresent()) {
             signer =
                     Optional.of(scope.cluster().get().pki().signer())
-                            .filter(own -> trusted.accepts(own.verifyingKey()));
+                            .filter(own ->
+                                    new SignatureStatus.Signed(own.verifyingKey())
+                                            .isSignedBy(trusted));
         }
         try (var target = open(to);
                 var transfer = progress.transfer()) {

@@ -307,9 +307,11 @@ public record ManagerRecovery(
             return;
         }
         try (BackupStore store = stores.open(address)) {
-            ControlPlaneFiles saved = BackupRepository.open(store, spec.name()).controlPlaneFiles();
+            var repository = BackupRepository.open(store, spec.name());
+            ControlPlaneFiles saved = repository.controlPlaneFiles();
+            VerifyingKey signer = repository.successions().withPredecessors(candidate.signer());
             Optional<ControlPlaneFiles.Version> version =
-                    ControlPlaneFiles.newest(saved.versions(candidate.signer()), local.get().name())
+                    ControlPlaneFiles.newest(saved.versions(signer), local.get().name())
                             .filter(at -> at.opensWith(identities));
             if (version.isEmpty()) {
                 return;

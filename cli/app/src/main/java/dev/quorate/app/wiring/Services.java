@@ -16,6 +16,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.VerifyService;
 import dev.quorate.app.certs.CaRotationService;
 import dev.quorate.app.certs.CertificateService;
+import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.cluster.ClusterService;
@@ -176,6 +177,10 @@ public final class Services {
 
     public CaRotationService caRotation() {
         return new CaRotationService(changes(), clock());
+    }
+
+    public SigningKeyRotation signingKeyRotation() {
+        return new SigningKeyRotation(repositories(), clock());
     }
 
     public CertificateService certificates() {

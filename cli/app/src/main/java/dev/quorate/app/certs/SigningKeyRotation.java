@@ -1,0 +1,352 @@
+package dev.quorate.app.certs;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.app.Caller;
+import dev.quorate.app.Clusters;
+import dev.quorate.app.Errors;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.backup.RecoveryCommand;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.backup.SuccessorKey;
+import dev.quorate.app.inventory.InventoryService;
+import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.EndorsementScan;
+import dev.quorate.backup.repository.Successions;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.CurrentSigner;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.StoreInventory;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+/// Replaces the key that signs a cluster's backups. It changes no member, and deletes nothing from
+// a store.
+///
+/// 1. Take the backup and verification locks. The archiver keeps new segments in its spool; see
+// [CurrentSigner].
+/// 2. Scan both stores, and create a key that endorses their objects; see [SuccessorKey].
+/// 3. Store the list of endorsements. It has no effect yet, because no reader trusts the new key.
+/// 4. Replace the key in the state. **This is the point of no return.** A daemon restarts its
+// archiver.
+/// 5. After a leak, record the excluded revisions as a gap, so that they are not reported as
+// deleted.
+/// 6. Record in the stores that the earlier keys are replaced. Each backup adds missing records
+// too.
+/// 7. Take a backup, which also signs `cluster.json`, the escrow and the control plane files again.
+///
+/// A run after an interruption starts over with another key, which is correct after every step.
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.LockManager.HeldLock;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+public record SigningKeyRotation(Repositories repositories, InstantSource clock) {
+    private static final String UNCHANGED = "The key and the backups are unchanged.";
+    private static final String EXCLUDED = "excluded after a leak of the signing key";
+
+    /// A running daemon may take a base snapshot as soon as the key has changed.
+    private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(30);
+
+    /// @param leakedSince objects that a store has received since then are not endorsed
+    /// @param skipUnreadable whether to continue without the objects that cannot be read
+    public record Request(Optional<Instant> leakedSince, boolean skipUnreadable) {}
+
+    /// What a rotation would do now.
+    ///
+    /// @param replacedSigner the fingerprint of the current key
+    public record Plan(
+            String cluster,
+            String replacedSigner,
+            @JsonUnwrapped EndorsementScan.Summary objects,
+            List<String> warnings) {}
+
+    /// A completed rotation.
+    ///
+    /// @param signer the fingerprint of the new key
+    /// @param backup the ID of the first backup under the new key, if one was taken
+    public record Rotated(
+            @JsonUnwrapped Plan done,
+            String signer,
+            RecoveryCommand recoveryCommand,
+            Optional<String> backup) {}
+
+    /// Scans the stores, and changes nothing.
+    public Plan plan(Cluster cluster, Request request, ProgressListener progress)
+            throws IOException {
+        return describe(cluster, checkedSuccessor(cluster, request, progress));
+    }
+
+    /// Rotates the key. It scans again, because the daemon has kept writing since the plan.
+    public Rotated rotate(
+            Cluster cluster,
+            Request request,
+            Duration lockTimeout,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        String command = "certs rotate-signing-key -c " + cluster.name();
+        Plan done;
+        try (var _ =
+                        progress.interruptible(
+                                "The key may have changed. Run the same command again.");
+                var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout);
+                var _ = cluster.lock(Role.VERIFY, command, caller.user(), lockTimeout);
+                HeldLock lock =
+                        CurrentSigner.lockForRotation(cluster, caller.user(), lockTimeout)) {
+            SuccessorKey successor = checkedSuccessor(cluster, request, progress);
+            done = describe(cluster, successor);
+            SigningKey key = install(cluster, successor, lock, caller, progress);
+            try {
+                if (request.leakedSince().isPresent()) {
+                    recordExclusion(cluster, key);
+                }
+                successor.write(repository -> repository.successions().publish(key), progress);
+            } catch (IOException | OperatorException failed) {
+                throw unfinished(failed);
+            }
+        }
+        return result(cluster, done, backUp(cluster, caller, progress));
+    }
+
+    /// Takes the stores back from an unknown successor or a forged record. The new key replaces the
+    /// successor's key too, and endorses only what this state trusts.
+    ///
+    /// The caller holds the operation lock. No member is contacted, and no backup is taken. Stores
+    /// that the caller has opened before still have the old key.
+    public Rotated takeOver(
+            Cluster cluster, Duration lockTimeout, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        requireKeyInState(cluster);
+        try (var _ =
+                        cluster.lock(
+                                Role.VERIFY,
+                                "takeover of the backups",
+                                caller.user(),
+                                lockTimeout);
+                HeldLock lock = CurrentSigner.lockForRotation(cluster, caller.user(), lockTimeout);
+                ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
+            SuccessorKey successor = scan(cluster, store, Optional.empty(), progress);
+            successor.depose(store.repository().successions().rivals(currentKey(cluster)));
+            Plan done = describe(cluster, successor);
+            done.warnings().forEach(progress::warning);
+            // The records come first. Until the key is installed, the old one counts as replaced,
+            // so a rerun gets here again.
+            SigningKey key = successor.key();
+            successor.write(repository -> repository.successions().impose(key), progress);
+            install(cluster, successor, lock, caller, progress);
+            return result(cluster, done, Optional.empty());
+        }
+    }
+
+    private SuccessorKey checkedSuccessor(
+            Cluster cluster, Request request, ProgressListener progress) throws IOException {
+        Clusters.requireNotDestroyed(cluster);
+        Optional<Refuse> unfinished = IncompleteLifecycle.of(cluster);
+        if (unfinished.isPresent()) {
+            throw unfinished.get().error();
+        }
+        requireKeyInState(cluster);
+        try (ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
+            requireOwnStore(cluster, store.repository());
+            SuccessorKey successor = scan(cluster, store, request.leakedSince(), progress);
+            if (!successor.omissions().isEmpty() && !request.skipUnreadable()) {
+                throw ErrorCode.UNSAFE.error(
+                        "cannot endorse all backups: " + String.join("; ", successor.omissions()),
+                        UNCHANGED,
+                        Remedy.check("make the objects readable, then run the same command again")
+                                .or(
+                                        Remedy.repeat()
+                                                .with("--skip-unreadable")
+                                                .comment(
+                                                        "restoring them then needs the old"
+                                                                + " fingerprint")));
+            }
+            return successor;
+        }
+    }
+
+    private static void requireKeyInState(Cluster cluster) throws IOException {
+        if (ClusterRegistry.hasGivenKey(cluster)) {
+            throw ErrorCode.NOT_APPLICABLE.error(
+                    "cannot rotate the signing key of cluster \"%s\": it comes from --signing-key, so the next daemon would use the old key again"
+                            .formatted(cluster.name()),
+                    UNCHANGED,
+                    Subcommand.CERTS_SIGNING_KEY
+                            .with("--out", "new-key.pem")
+                            .then(
+                                    Remedy.check(
+                                            "start the daemon with that key, an empty state"
+                                                    + " directory and another prefix in"
+                                                    + " backup.store")));
+        }
+    }
+
+    private static void requireOwnStore(Cluster cluster, BackupRepository repository)
+            throws IOException {
+        Optional<Successions.Replacement> replaced =
+                repository.successions().replacement(currentKey(cluster));
+        if (replaced.isPresent()) {
+            throw ErrorCode.UNSAFE.error(
+                    "cannot rotate the signing key: " + replaced.get().text(),
+                    UNCHANGED,
+                    replaced.get().undo());
+        }
+        repository.requireOwner(cluster.record().uid(), currentKey(cluster));
+    }
+
+    private SuccessorKey scan(
+            Cluster cluster,
+            ClusterStore store,
+            Optional<Instant> leakedSince,
+            ProgressListener progress)
+            throws IOException {
+        var successor =
+                new SuccessorKey(
+                        repositories.stores(),
+                        cluster.name(),
+                        currentKey(cluster),
+                        leakedSince,
+                        cluster.state().store().shared());
+        Optional<StoreAddress> secondary = cluster.spec().backup().secondary();
+        try (var _ = progress.task("Reading the signatures in the backup store")) {
+            successor.scanPrimary(store.address(), store.store(), store.repository().index());
+            if (secondary.isPresent()) {
+                scanSecondary(cluster, secondary.get(), successor);
+            }
+        }
+        // A list that is too long is refused before the prompt.
+        var _ = successor.key();
+        return successor;
+    }
+
+    private static void scanSecondary(Cluster cluster, StoreAddress address, SuccessorKey successor)
+            throws IOException {
+        try {
+            LatestBackup.requireFolder(cluster.state(), address);
+            successor.scanSecondary(address);
+        } catch (OperatorException unmounted) {
+            successor.omitSecondary(unmounted);
+        }
+    }
+
+    private SigningKey install(
+            Cluster cluster,
+            SuccessorKey successor,
+            HeldLock lock,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        SigningKey key = successor.key();
+        String fingerprint = key.verifyingKey().fingerprint();
+        successor.write(repository -> repository.endorsements().publish(key), progress);
+        // The daemon may upload an escrow under this key even if the command is killed.
+        progress.note("Created the signing key " + fingerprint);
+        StoredClusterState state = cluster.state();
+        lock.check();
+        state.changePki(
+                () -> ClusterPki.replaceSigner(state.pki(), key)); // The point of no return.
+        state.append(
+                ClusterEvent.of(
+                        clock.instant(),
+                        "signing-key",
+                        "rotated the signing key to " + fingerprint,
+                        caller.user()));
+        return key;
+    }
+
+    /// The end of the gap comes from the state, because the excluded segments may be forged.
+    private void recordExclusion(Cluster cluster, SigningKey key)
+            throws IOException, InterruptedException {
+        StoredClusterState state = cluster.state();
+        try (ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
+            Optional<ArchiveWatermark> archived =
+                    ArchiveWatermark.read(state)
+                            .filter(mark -> mark.isOf(store.address().identity()));
+            if (archived.isPresent()) {
+                ChangeLog log = store.log(cluster);
+                LineageId lineage = archived.get().lineageId();
+                long endorsed = log.catalog().lastRevision(lineage);
+                if (endorsed < archived.get().revision()) {
+                    log.record(
+                            new Gap(
+                                    lineage,
+                                    endorsed + 1,
+                                    archived.get().revision(),
+                                    EXCLUDED,
+                                    clock.instant()),
+                            key);
+                    ArchiveWatermark.clear(state);
+                }
+            }
+        }
+        Optional<StoreInventory> inventory = StoreInventory.read(state);
+        if (inventory.isPresent()) {
+            inventory.get().resetBaseline(state);
+        }
+    }
+
+    /// A failure is only a warning, because a key must be replaceable while etcd is down.
+    private Optional<String> backUp(Cluster cluster, Caller caller, ProgressListener progress)
+            throws InterruptedException {
+        try (BackupScope scope = repositories.openForWriting(cluster.name(), Optional.empty())) {
+            BackupService.Created created =
+                    new BackupService(clock, scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
+            created.warnings().forEach(progress::warning);
+            new InventoryService(repositories.stores(), cluster).refresh(scope.address(), progress);
+            return Optional.of(created.backup().id());
+        } catch (IOException | OperatorException failed) {
+            progress.warning(
+                    "the first backup under the new key failed: "
+                            + Errors.toOperatorException(failed).problem());
+            progress.next(Subcommand.BACKUP_NOW.on(cluster.name()));
+            return Optional.empty();
+        }
+    }
+
+    private static OperatorException unfinished(Exception failed) {
+        OperatorException error = Errors.toOperatorException(failed);
+        return error.withUnchanged("The new key is in use, but the rotation has not finished.")
+                .withRemedy(error.remedy().then(Remedy.repeat()));
+    }
+
+    private static Plan describe(Cluster cluster, SuccessorKey successor) throws IOException {
+        return new Plan(
+                cluster.name(),
+                currentKey(cluster).fingerprint(),
+                successor.summary(),
+                successor.warnings());
+    }
+
+    private static Rotated result(Cluster cluster, Plan done, Optional<String> backup)
+            throws IOException {
+        return new Rotated(
+                done, currentKey(cluster).fingerprint(), RecoveryCommand.of(cluster), backup);
+    }
+
+    private static VerifyingKey currentKey(Cluster cluster) throws IOException {
+        return cluster.pki().signer().verifyingKey();
+    }
+}

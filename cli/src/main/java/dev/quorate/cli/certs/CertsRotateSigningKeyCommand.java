@@ -1,0 +1,86 @@
+package dev.quorate.cli.certs;
+
+import dev.quorate.app.certs.SigningKeyRotation;
+import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.EndorsementView;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.LeakOption;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+/// Implements `quorate certs rotate-signing-key`.
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+
+@Command(
+        name = "rotate-signing-key",
+        description = {
+            "Replace the key that signs backups",
+            "The new key endorses the objects that are in the backup stores now. With the new"
+                + " fingerprint, nothing else that the old key signs is trusted. Takes a backup,"
+                + " and prints the recovery command to save.",
+            "The members and the daemon keep running. If the command is interrupted, run it again."
+        },
+        footer = {
+            "  quorate certs rotate-signing-key -c prod",
+            "  quorate certs rotate-signing-key -c prod --leaked-since now-2d --dry-run"
+        })
+public final class CertsRotateSigningKeyCommand extends ChangeCommand {
+    @Mixin private ClusterOption option;
+    @Mixin private LeakOption leak;
+
+    @Option(
+            names = "--skip-unreadable",
+            description =
+                    "Continue if objects or the secondary store cannot be read. Restoring those"
+                            + " objects then needs the old fingerprint.")
+    private boolean skipUnreadable;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Terminal terminal = terminal();
+        SigningKeyRotation rotation = services().signingKeyRotation();
+        var request =
+                new SigningKeyRotation.Request(
+                        leak.since(spec.commandLine(), services().clock().instant()),
+                        skipUnreadable);
+        try (Cluster cluster = clusters().open(option.required())) {
+            SigningKeyRotation.Plan plan = rotation.plan(cluster, request, terminal);
+            terminal.note("Replace    " + plan.replacedSigner());
+            EndorsementView.print(terminal, plan.objects(), request.leakedSince());
+            plan.warnings().forEach(terminal::warning);
+            if (change.dryRun) {
+                terminal.print(
+                        plan,
+                        output.format,
+                        _ ->
+                                terminal.data(
+                                        "Would rotate the signing key of cluster \"%s\". Nothing was changed."
+                                                .formatted(cluster.name())));
+                return ExitCode.DONE;
+            }
+            terminal.confirm(
+                    change, "Rotate the signing key of cluster \"%s\"".formatted(cluster.name()));
+            SigningKeyRotation.Rotated rotated =
+                    rotation.rotate(cluster, request, change.lockTimeout(), caller(), terminal);
+            terminal.print(rotated, output.format, this::printResult);
+            return rotated.backup().isPresent() ? ExitCode.DONE : ExitCode.WARNINGS;
+        }
+    }
+
+    private void printResult(SigningKeyRotation.Rotated rotated) {
+        Terminal terminal = terminal();
+        terminal.data(
+                "Signing key of cluster \"%s\" rotated%s"
+                        .formatted(
+                                rotated.done().cluster(),
+                                rotated.backup().map(id -> ": first backup " + id).orElse("")));
+        terminal.data("Signing key: " + rotated.signer());
+        terminal.data("");
+        rotated.recoveryCommand().lines().forEach(terminal::data);
+    }
+}

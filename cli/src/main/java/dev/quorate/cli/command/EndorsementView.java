@@ -1,0 +1,39 @@
+package dev.quorate.cli.command;
+
+import dev.quorate.Text;
+import dev.quorate.backup.repository.EndorsementScan;
+
+import java.time.Instant;
+import java.util.List;
+/// Prints what a new signing key endorses and excludes.
+import java.util.Optional;
+
+public final class EndorsementView {
+    private static final int BACKUPS_MAX = 10;
+
+    private EndorsementView() {}
+
+    public static void print(
+            Terminal terminal, EndorsementScan.Summary objects, Optional<Instant> leakedSince) {
+        terminal.note(
+                "Endorse    %s, including %s"
+                        .formatted(
+                                Text.count(objects.endorsedObjects(), "object"),
+                                Text.count(objects.endorsedBackups(), "backup")));
+        if (leakedSince.isEmpty()) {
+            terminal.note("Exclude    nothing; if the old key may have leaked, use --leaked-since");
+            return;
+        }
+        List<String> backups = objects.excludedBackups();
+        terminal.note(
+                "Exclude    %s received since %s, including %s"
+                        .formatted(
+                                Text.count(objects.excludedObjects(), "object"),
+                                Text.time(leakedSince.get()),
+                                Text.count(backups.size(), "backup")));
+        backups.stream().limit(BACKUPS_MAX).forEach(id -> terminal.note("           " + id));
+        if (backups.size() > BACKUPS_MAX) {
+            terminal.note("           and %d more".formatted(backups.size() - BACKUPS_MAX));
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package dev.quorate.cli.option;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+/// The option that limits what a new signing key endorses.
+
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Optional;
+
+public final class LeakOption {
+    @Option(
+            names = "--leaked-since",
+            paramLabel = "TIME",
+            description =
+                    "Do not trust what the store has received since this time, such as"
+                            + " 2026-01-02T03:04:05Z or now-2d.")
+    private @Nullable String since;
+
+    public Optional<Instant> since(CommandLine commandLine, Instant now) {
+        try {
+            return Optional.ofNullable(since)
+                    .map(text -> TimePoint.parse(text, now, ZoneId.systemDefault()));
+        } catch (IllegalArgumentException malformed) {
+            throw new ParameterException(
+                    commandLine, "--leaked-since: " + malformed.getMessage(), malformed);
+        }
+    }
+}
