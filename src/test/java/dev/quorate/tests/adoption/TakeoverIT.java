@@ -20,9 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import tools.jackson.databind.JsonNode;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -164,6 +167,79 @@ class TakeoverIT {
                 "revision " + revision + " in the store",
                 () -> cluster.restored("--latest", "--identity", identity),
                 live::equals);
+    }
+
+    @Test
+    void neverRestoresABackupThatTheReplacedKeySignsAfterTheTakeover() throws Exception {
+        String oldKey = signer(old.succeed(adopt()));
+        JsonNode adopted = next.succeed(adopt("--trust", oldKey, "-o", "json")).json();
+        String newKey = adopted.path("signer").asString();
+        assertThat(adopted.path("recoveryCommand").asString()).contains("restore run", newKey);
+
+        // A forger obeys no succession record.
+        Path records = store.resolve("prod/successions");
+        Path hidden = Files.move(records, directory.resolve("hidden"));
+        etcd.etcdctl("put", "key", "forged");
+        String forged =
+                old.run("backup", "now", "-c", "prod", "-o", "json")
+                        .json()
+                        .required("id")
+                        .asString();
+        Files.move(hidden, records);
+
+        assertThat(elsewhere("--latest", "--trust", newKey).expect(0).toString())
+                .contains(adopted.at("/backup/id").asString())
+                .doesNotContain(forged);
+        assertThat(next.succeed("restore", "plan", "-c", "prod", "--latest").out())
+                .doesNotContain(forged);
+    }
+
+    @Test
+    void excludesTheBackupsSinceALeak() throws Exception {
+        String earlier = old.succeed(adopt("-o", "json")).json().at("/backup/id").asString();
+        String leak = Instant.now().toString();
+        etcd.etcdctl("put", "key", "forged");
+        String forged =
+                old.succeed("backup", "now", "-c", "prod", "-o", "json")
+                        .json()
+                        .required("id")
+                        .asString();
+
+        assertThat(next.succeed(adopt("--trust", signer(old), "--leaked-since", leak)).err())
+                .contains(forged);
+
+        assertThat(next.succeed("backup", "list", "-c", "prod").out())
+                .contains(earlier)
+                .doesNotContain(forged);
+        next.succeed("backup", "verify", "--all", "-c", "prod");
+    }
+
+    @Test
+    void runningDaemonContinuesTheArchiveAfterARotation() throws Exception {
+        String identity = Files.writeString(directory.resolve("identity"), IDENTITY).toString();
+        var cluster = new AdoptedCluster(old, etcd, directory, "--recipient", RECIPIENT);
+        var states = new TreeMap<Long, Map<String, String>>();
+        cluster.startDaemon();
+        archive(cluster, identity, states);
+        states.put(cluster.put("key", "not uploaded yet"), cluster.live());
+
+        String newKey =
+                signer(old.succeed("certs", "rotate-signing-key", "-c", "prod", "--yes", "--wait"));
+        archive(cluster, identity, states);
+        archive(cluster, identity, states);
+
+        assertThat(cluster.window().path("gaps")).isEmpty();
+        for (var state : states.entrySet()) {
+            assertThat(
+                            cluster.restored(
+                                    "--to-revision",
+                                    state.getKey().toString(),
+                                    "--identity",
+                                    identity))
+                    .isEqualTo(state.getValue());
+        }
+        old.succeed("backup", "verify", "--all", "-c", "prod", "--identity", identity);
+        elsewhere("--latest", "--trust", newKey, "--identity", identity).expect(0);
     }
 
     @Test
