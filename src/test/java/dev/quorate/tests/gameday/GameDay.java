@@ -89,8 +89,7 @@ public final class GameDay implements AutoCloseable {
             issueCertificate();
         }
         manager.run(List.of("backup", "now", "-c", "prod")).expect(0);
-        var signer = ClusterPki.open(storedSpec().resolveSibling("pki")).signer();
-        knowledge.put("--trust FINGERPRINT", signer.verifyingKey().fingerprint());
+        saveFingerprint();
         knowledge.put("--store URL", "file://" + store);
         knowledge.put("--identity FILE", identity.toString());
         knowledge.put("recover-manager --identity FILE", recovery.toString());
@@ -205,6 +204,12 @@ public final class GameDay implements AutoCloseable {
         };
     }
 
+/// Saves the fingerprint of the current signing key, as the operator is told to, and returns it.
+public String saveFingerprint() throws IOException {
+String fingerprint = ClusterPki.open(storedSpec().resolveSibling("pki")).signer().verifyingKey().fingerprint();
+knowledge.put("--trust FINGERPRINT", fingerprint);
+return fingerprint; }
+
     /// Returns the command that the operator has saved for the loss of the manager.
     public String recoverManager() {
         return "dr recover-manager --store %s --identity %s --trust %s"
@@ -213,6 +218,7 @@ public final class GameDay implements AutoCloseable {
                         knowledge.get("recover-manager --identity FILE"),
                         knowledge.get("--trust FINGERPRINT"));
     }
+
 
     public String identity() throws IOException {
         return scenario.encrypted()

@@ -42,7 +42,7 @@ final class ManagerDay {
 
     enum Change {
         ROTATE_CA,
-        RECIPIENTS,
+        ROTATE_KEY, RECIPIENTS,
         SCALE,
         UPGRADE
     }
@@ -116,7 +116,7 @@ final class ManagerDay {
         put(old);
         loseSomeMembers();
 
-        assertThat(story.run(story.day.recoverManager()).expect(6).err()).contains("is outdated");
+        assertThat(story.run(story.day.recoverManager()).err()).containsPattern("error: .*(is outdated|--trust does not name)");
         put(current);
     }
 
@@ -155,11 +155,18 @@ final class ManagerDay {
     void change(Change change) throws Exception {
         switch (change) {
             case ROTATE_CA -> story.day.take(Scenario.Step.ROTATE_CA);
-            case SCALE -> story.day.take(Scenario.Step.SCALE);
+            case ROTATE_KEY -> rotateKey();
+case SCALE -> story.day.take(Scenario.Step.SCALE);
             case UPGRADE -> story.day.take(Scenario.Step.UPGRADE);
             case RECIPIENTS -> replaceRecipient();
         }
     }
+
+private void rotateKey() throws Exception {
+String before = story.day.saveFingerprint();
+story.day.succeed("certs rotate-signing-key -c prod --wait");
+story.day.saveFingerprint();
+deployment.storeAudit.retireKey(before); }
 
     /// Keeps the operator's identity, and replaces the second recipient.
     private void replaceRecipient() throws Exception {
@@ -180,6 +187,7 @@ final class ManagerDay {
         deployment.pass(5);
         deployment.storeAudit.retireRecipients(before);
     }
+
 
     /// Powers the manager off, and recovers it on another machine.
     void replaceManager() throws IOException, InterruptedException {

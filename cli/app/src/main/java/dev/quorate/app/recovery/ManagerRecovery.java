@@ -229,10 +229,7 @@ public record ManagerRecovery(
                 reader.readStored("escrow.age", archive.text(EscrowArchive.SPEC)).orThrow();
         ClusterRecord record = archive.record();
         VerifyingKey signer =
-                repository
-                        .successions()
-                        .trust(List.of(escrow.signed().signer().fingerprint()))
-                        .orElse(escrow.signed().signer());
+                repository.successions().withPredecessors(escrow.signed().signer());
         var stored = TakeoverEvidence.inStore(repository, signer, record.uid());
         ClusterSpec spec =
                 withGivenStore(stored.newestSpec(archive.claim(), escrowed, directory), directory);
@@ -368,7 +365,7 @@ public record ManagerRecovery(
         try (Cluster cluster = clusters.open(plan.cluster())) {
             // A store that is read as of an earlier time is under attack, and gets no keys.
             if (address.time().isEmpty()) {
-                takeover.claimStore(cluster, plan, caller, progress).ifPresent(warnings::add);
+                takeover.claimStore(cluster, plan, timeouts, caller, progress).ifPresent(warnings::add);
             }
             warnings.addAll(takeover.claimHosts(cluster, plan, timeouts, caller, progress));
         }
@@ -386,9 +383,11 @@ public record ManagerRecovery(
             return;
         }
         try (BackupStore store = stores.open(address)) {
-            ControlPlaneFiles saved = BackupRepository.open(store, spec.name()).controlPlaneFiles();
+            var repository = BackupRepository.open(store, spec.name());
+            ControlPlaneFiles saved = repository.controlPlaneFiles();
+            VerifyingKey signer = repository.successions().withPredecessors(candidate.signer());
             Optional<ControlPlaneFiles.Version> version =
-                    ControlPlaneFiles.newest(saved.versions(candidate.signer()), local.get().name())
+                    ControlPlaneFiles.newest(saved.versions(signer), local.get().name())
                             .filter(at -> at.opensWith(identities));
             if (version.isEmpty()) {
                 return;

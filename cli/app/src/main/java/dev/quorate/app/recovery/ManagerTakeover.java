@@ -52,7 +52,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-public record ManagerTakeover(ClaimService claims, ChangeService changes, RandomGenerator ids) {
+public record ManagerTakeover(ClaimService claims, ChangeService changes, SigningKeyRotation keys, RandomGenerator ids) {
     /// @param override the operator's reason for going back to older settings
     public TakeoverPlan plan(Cluster cluster, Optional<String> override, ProgressListener progress)
             throws IOException, InterruptedException {
@@ -122,7 +122,7 @@ public record ManagerTakeover(ClaimService claims, ChangeService changes, Random
                         ClusterEvent.of(
                                 cluster.clock().instant(), "takeover", command, caller.user()));
         var warnings = new ArrayList<String>();
-        claimStore(cluster, plan, caller, progress).ifPresent(warnings::add);
+        claimStore(cluster, plan, timeouts, caller, progress).ifPresent(warnings::add);
         warnings.addAll(claimHosts(cluster, plan, timeouts, caller, progress));
         return warnings;
     }
@@ -159,9 +159,12 @@ public record ManagerTakeover(ClaimService claims, ChangeService changes, Random
 
     /// Takes step 5, and step 6 for the store. Returns a warning if the store is left for later.
     Optional<String> claimStore(
-            Cluster cluster, TakeoverPlan plan, Caller caller, ProgressListener progress)
+            Cluster cluster, TakeoverPlan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
-        // ROTATE
+        if (plan.newSigningKey()) {
+try (var _ = cluster.lockForHandover("takeover of the backups", caller.user(), timeouts.lock())) {
+keys.takeOver(cluster, timeouts.operation(), caller, progress).recoveryCommand().lines().forEach(progress::note);
+} catch (OperatorException | IOException failed) { return Optional.of("the signing key was not replaced: " + Errors.toOperatorException(failed).problem()); } }
         return claims.publish(cluster)
                 .map(problem ->
                         "the backup store accepts the earlier manager until this one reaches it: "

@@ -17,6 +17,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.VerifyService;
 import dev.quorate.app.certs.CaRotationService;
 import dev.quorate.app.certs.CertificateService;
+import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.cluster.ClusterService;
@@ -180,6 +181,10 @@ public final class Services {
         return new CaRotationService(changes(), clock());
     }
 
+    public SigningKeyRotation signingKeyRotation() {
+        return new SigningKeyRotation(repositories(), clock());
+    }
+
     public CertificateService certificates() {
         return new CertificateService(clock());
     }
@@ -262,7 +267,7 @@ public final class Services {
     }
 
     public ManagerTakeover takeover() {
-        return new ManagerTakeover(new ClaimService(ports.stores()), changes(), ports.ids());
+        return new ManagerTakeover(new ClaimService(ports.stores()), changes(), signingKeyRotation(), ports.ids());
     }
 
     public MemberService members() {
