@@ -54,6 +54,8 @@ public final class GameDay implements AutoCloseable {
     /// The recovery must not undo a finished upgrade.
     private boolean upgraded;
 
+    private boolean encrypted;
+
     /// How many more of the operator's commands find the store down.
     private int storeDownFor;
 
@@ -65,6 +67,7 @@ public final class GameDay implements AutoCloseable {
         this.site = site;
         this.manager = manager;
         this.root = root;
+        this.encrypted = scenario.encrypted();
 
         random = new SplittableRandom(scenario.seed()).split();
         store = Files.createDirectory(root.resolve("store"));
@@ -204,11 +207,17 @@ public final class GameDay implements AutoCloseable {
         };
     }
 
-/// Saves the fingerprint of the current signing key, as the operator is told to, and returns it.
-public String saveFingerprint() throws IOException {
-String fingerprint = ClusterPki.open(storedSpec().resolveSibling("pki")).signer().verifyingKey().fingerprint();
-knowledge.put("--trust FINGERPRINT", fingerprint);
-return fingerprint; }
+    /// Saves the fingerprint of the current signing key, as the operator is told to, and returns
+    /// it.
+    public String saveFingerprint() throws IOException {
+        String fingerprint =
+                ClusterPki.open(storedSpec().resolveSibling("pki"))
+                        .signer()
+                        .verifyingKey()
+                        .fingerprint();
+        knowledge.put("--trust FINGERPRINT", fingerprint);
+        return fingerprint;
+    }
 
     /// Returns the command that the operator has saved for the loss of the manager.
     public String recoverManager() {
@@ -219,13 +228,13 @@ return fingerprint; }
                         knowledge.get("--trust FINGERPRINT"));
     }
 
+    public String identity() {
+        return encrypted ? " --identity " + identity : "";
+    }
 
-    public String identity() throws IOException {
-        return scenario.encrypted()
-                        || (Files.exists(storedSpec())
-                                && Files.readString(storedSpec()).contains("encryption:"))
-                ? " --identity " + identity
-                : "";
+    /// Records that the operator has turned encryption on.
+    public void useIdentity() {
+        encrypted = true;
     }
 
     private Path storedSpec() {

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.AgeKeys;
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.servers.Fleet;

@@ -42,7 +42,8 @@ final class ManagerDay {
 
     enum Change {
         ROTATE_CA,
-        ROTATE_KEY, RECIPIENTS,
+        ROTATE_KEY,
+        RECIPIENTS,
         SCALE,
         UPGRADE
     }
@@ -116,7 +117,8 @@ final class ManagerDay {
         put(old);
         loseSomeMembers();
 
-        assertThat(story.run(story.day.recoverManager()).err()).containsPattern("error: .*(is outdated|--trust does not name)");
+        assertThat(story.run(story.day.recoverManager()).err())
+                .containsPattern("error: .*(is outdated|--trust does not name)");
         put(current);
     }
 
@@ -156,17 +158,18 @@ final class ManagerDay {
         switch (change) {
             case ROTATE_CA -> story.day.take(Scenario.Step.ROTATE_CA);
             case ROTATE_KEY -> rotateKey();
-case SCALE -> story.day.take(Scenario.Step.SCALE);
+            case SCALE -> story.day.take(Scenario.Step.SCALE);
             case UPGRADE -> story.day.take(Scenario.Step.UPGRADE);
             case RECIPIENTS -> replaceRecipient();
         }
     }
 
-private void rotateKey() throws Exception {
-String before = story.day.saveFingerprint();
-story.day.succeed("certs rotate-signing-key -c prod --wait");
-story.day.saveFingerprint();
-deployment.storeAudit.retireKey(before); }
+    private void rotateKey() throws Exception {
+        String before = story.day.saveFingerprint();
+        story.day.succeed("certs rotate-signing-key -c prod --wait");
+        story.day.saveFingerprint();
+        deployment.storeAudit.retireKey(before);
+    }
 
     /// Keeps the operator's identity, and replaces the second recipient.
     private void replaceRecipient() throws Exception {
@@ -183,11 +186,11 @@ deployment.storeAudit.retireKey(before); }
                     return spec.withRecipients(recipients);
                 });
         story.run("cluster apply --wait -f " + file).expect(0);
+        story.day.useIdentity();
         // A backup may have begun before the change.
         deployment.pass(5);
         deployment.storeAudit.retireRecipients(before);
     }
-
 
     /// Powers the manager off, and recovers it on another machine.
     void replaceManager() throws IOException, InterruptedException {

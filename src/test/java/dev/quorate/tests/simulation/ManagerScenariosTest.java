@@ -126,7 +126,7 @@ class ManagerScenariosTest {
             story.deployment.wipe(3, false);
             story.deployment.pass(120);
 
-            assertThat(story.run("cluster history").out()).contains("hosts confirm");
+            assertThat(story.run("cluster history").out()).contains("CLAIM_UNCONFIRMED");
             assertThat(story.deployment.serving()).containsExactly(1, 2);
 
             repairs.forEach(Runnable::run);

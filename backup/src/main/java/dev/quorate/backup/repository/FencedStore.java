@@ -96,8 +96,15 @@ public record FencedStore(
                 "an unknown key claims to have replaced the signing key, so this manager adds"
                         + " backups, but deletes and overwrites nothing in the store",
                 "The backups are unchanged.",
-                Remedy.check("if no other manager has taken over, delete %s from the store, and check who can write there".formatted(object))
-.or(Subcommand.CLUSTER_FORGET.on(cluster).comment("retire this manager, if another has taken over")).or(Subcommand.CLUSTER_TAKE_OVER
+                Remedy.check(
+                                "if no other manager has taken over, delete %s from the store, and check who can write there"
+                                        .formatted(object))
+                        .or(
+                                Subcommand.CLUSTER_FORGET
+                                        .on(cluster)
+                                        .comment("retire this manager, if another has taken over"))
+                        .or(
+                                Subcommand.CLUSTER_TAKE_OVER
                                         .on(cluster)
                                         .comment("take the backups back")));
     }

@@ -120,7 +120,9 @@ record RepositoryOwnership(
         }
         if (claim.own().filter(stored -> stored.sameContentAs(clusterManifest)).isEmpty()
                 || namesReplacedKey(key.verifyingKey())) {
- if (!FencedStore.mayOverwrite(store)) { return Optional.empty(); }
+            if (!FencedStore.mayOverwrite(store)) {
+                return Optional.empty();
+            }
             store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
         }
         return claim.untrusted();

@@ -1,10 +1,7 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.Failure;
-import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.CatalogReader;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -36,7 +33,8 @@ import java.util.function.Predicate;
 ///
 /// The replaced key may be lost or leaked, so only the new key signs a record, and anyone who can
 /// write to the store can add one. Trust therefore extends only from a key to its [Endorsements],
-/// never to a successor. The only effect on a replaced key is that its manager stops deleting and overwriting, and reports it.
+/// never to a successor. The only effect on a replaced key is that its manager stops deleting and
+/// overwriting, and reports it.
 public record Successions(BackupStore store, RepositoryLayout layout) {
     /// The predecessors in such a record are trusted for any content.
     private static final int UNRESTRICTED_FORMAT = 1;
@@ -181,8 +179,6 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         }
     }
 
-
-
     /// Stores a key's endorsements, and the missing records of its predecessors.
     public void publish(SigningKey key) throws IOException, InterruptedException {
         if (key.verifyingKey().restrictsPredecessors()
@@ -194,8 +190,9 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
             var record = layout.succession(predecessor);
             var content = signedRecord(key);
             if (store.find(record).isEmpty()) {
-// If another key is faster, the next comparison reports it.
-var _ = SmallObject.publish(store, record, content); }
+                // If another key is faster, the next comparison reports it.
+                var _ = SmallObject.publish(store, record, content);
+            }
         }
     }
 

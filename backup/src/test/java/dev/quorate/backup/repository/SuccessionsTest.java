@@ -4,10 +4,7 @@ import static dev.quorate.backup.repository.GoldenBackup.CLUSTER;
 import static dev.quorate.backup.repository.GoldenBackup.NOON;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -23,7 +20,6 @@ import dev.quorate.io.DigestSet;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.spec.value.StoreAddress;
 
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -246,9 +242,13 @@ class SuccessionsTest {
         assertThat(trust(second).predecessors()).doesNotContain(attacker);
     }
 
-private void expectReported(SigningKey replaced, SigningKey own) throws IOException {
-Successions.Replacement found = stored.backups.successions().replacement(own.verifyingKey()).orElseThrow();
-assertThat(found.undo().text()).contains(record(replaced).getFileName().toString()).doesNotContain("SHA256:"); }
+    private void expectReported(SigningKey replaced, SigningKey own) throws IOException {
+        Successions.Replacement found =
+                stored.backups.successions().replacement(own.verifyingKey()).orElseThrow();
+        assertThat(found.undo().text())
+                .contains(record(replaced).getFileName().toString())
+                .doesNotContain("SHA256:");
+    }
 
     private SigningKey takeOver(SigningKey earlier) throws Exception {
         var scan = new EndorsementScan(CLUSTER, trust(earlier), Optional.empty());

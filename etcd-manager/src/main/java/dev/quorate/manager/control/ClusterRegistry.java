@@ -387,7 +387,7 @@ public final class ClusterRegistry {
             }
             state.write(spec);
             if (before.isEmpty()) {
-state.claims().inheritNextToken();
+                state.claims().inheritNextToken();
                 UUID uid = derivedUid(stored, name);
                 state.write(KnownMembers.NONE);
                 state.write(

@@ -28,8 +28,8 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.BackupRepository;
-import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.EndorsementScan;
+import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.status.CurrentLineage;
@@ -362,7 +362,11 @@ public record AdoptionService(
                                         found.spec().isPresent() ? "their earlier" : "the default",
                                         found.earlier().fingerprint())));
         takeover.ifPresent(found -> warnings.addAll(found.successor().warnings()));
- if (takeover.isPresent() && encrypted(spec)) { warnings.add("new backups are encrypted for " + String.join(", ", spec.backup().recipients())); }
+        if (takeover.isPresent() && encrypted(spec)) {
+            warnings.add(
+                    "new backups are encrypted for "
+                            + String.join(", ", spec.backup().recipients()));
+        }
         clusters.managerState().sharing().warning(spec).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
         if (!encrypted(spec)) {
@@ -510,17 +514,22 @@ public record AdoptionService(
         }
     }
 
-/// A manager with an unknown successor may add backups, but must not adopt the cluster again without a takeover.
-private static void requireOwner(BackupRepository repository, String uid, VerifyingKey key) throws IOException {
-Optional<Successions.Replacement> replaced = repository.successions().replacement(key);
-if (replaced.isPresent()) { throw FencedStore.unknownSuccessor(repository.cluster(), replaced.get().record().text()); }
-repository.requireOwner(uid, key); }
+    /// A manager with an unknown successor may add backups, but must not adopt the cluster again
+    /// without a takeover.
+    private static void requireOwner(BackupRepository repository, String uid, VerifyingKey key)
+            throws IOException {
+        Optional<Successions.Replacement> replaced = repository.successions().replacement(key);
+        if (replaced.isPresent()) {
+            throw FencedStore.unknownSuccessor(
+                    repository.cluster(), replaced.get().record().text());
+        }
+        repository.requireOwner(uid, key);
+    }
 
     private SigningKey storedSigner(String name) throws IOException {
         StoredClusterState state = clusters.managerState().clusterDirectory(name);
         return ClusterPki.open(state.pki()).signer();
     }
-
 
     private static void checkWriteAccess(BackupStore store, ProgressListener progress)
             throws IOException, InterruptedException {

@@ -212,7 +212,12 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
             throw ErrorCode.UNSAFE.error(
                     "cannot rotate the signing key: " + replaced.get().text(),
                     UNCHANGED,
-                    replaced.get().undo().or(Subcommand.CLUSTER_TAKE_OVER.on(cluster.name()).comment("take the backups back with a new key")));
+                    replaced.get()
+                            .undo()
+                            .or(
+                                    Subcommand.CLUSTER_TAKE_OVER
+                                            .on(cluster.name())
+                                            .comment("take the backups back with a new key")));
         }
         repository.requireOwner(cluster.record().uid(), currentKey(cluster));
     }

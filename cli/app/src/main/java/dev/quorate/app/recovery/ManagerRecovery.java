@@ -228,8 +228,7 @@ public record ManagerRecovery(
         ClusterSpec escrowed =
                 reader.readStored("escrow.age", archive.text(EscrowArchive.SPEC)).orThrow();
         ClusterRecord record = archive.record();
-        VerifyingKey signer =
-                repository.successions().withPredecessors(escrow.signed().signer());
+        VerifyingKey signer = repository.successions().withPredecessors(escrow.signed().signer());
         var stored = TakeoverEvidence.inStore(repository, signer, record.uid());
         ClusterSpec spec =
                 withGivenStore(stored.newestSpec(archive.claim(), escrowed, directory), directory);
@@ -365,7 +364,8 @@ public record ManagerRecovery(
         try (Cluster cluster = clusters.open(plan.cluster())) {
             // A store that is read as of an earlier time is under attack, and gets no keys.
             if (address.time().isEmpty()) {
-                takeover.claimStore(cluster, plan, timeouts, caller, progress).ifPresent(warnings::add);
+                takeover.claimStore(cluster, plan, timeouts, caller, progress)
+                        .ifPresent(warnings::add);
             }
             warnings.addAll(takeover.claimHosts(cluster, plan, timeouts, caller, progress));
         }

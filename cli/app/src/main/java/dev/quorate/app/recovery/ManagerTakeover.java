@@ -6,8 +6,10 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
+import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClaimService;
+import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangePlan;
 /// Makes this manager the only one that may change a cluster. It needs no majority and no store.
 // [ManagerRecovery] takes the same steps with a state from the escrow.
@@ -52,7 +54,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-public record ManagerTakeover(ClaimService claims, ChangeService changes, SigningKeyRotation keys, RandomGenerator ids) {
+public record ManagerTakeover(
+        ClaimService claims, ChangeService changes, SigningKeyRotation keys, RandomGenerator ids) {
     /// @param override the operator's reason for going back to older settings
     public TakeoverPlan plan(Cluster cluster, Optional<String> override, ProgressListener progress)
             throws IOException, InterruptedException {
@@ -159,12 +162,26 @@ public record ManagerTakeover(ClaimService claims, ChangeService changes, Signin
 
     /// Takes step 5, and step 6 for the store. Returns a warning if the store is left for later.
     Optional<String> claimStore(
-            Cluster cluster, TakeoverPlan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
+            Cluster cluster,
+            TakeoverPlan plan,
+            Timeouts timeouts,
+            Caller caller,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         if (plan.newSigningKey()) {
-try (var _ = cluster.lockForHandover("takeover of the backups", caller.user(), timeouts.lock())) {
-keys.takeOver(cluster, timeouts.operation(), caller, progress).recoveryCommand().lines().forEach(progress::note);
-} catch (OperatorException | IOException failed) { return Optional.of("the signing key was not replaced: " + Errors.toOperatorException(failed).problem()); } }
+            try (var _ =
+                    cluster.lockForHandover(
+                            "takeover of the backups", caller.user(), timeouts.lock())) {
+                keys.takeOver(cluster, timeouts.operation(), caller, progress)
+                        .recoveryCommand()
+                        .lines()
+                        .forEach(progress::note);
+            } catch (OperatorException | IOException failed) {
+                return Optional.of(
+                        "the signing key was not replaced: "
+                                + Errors.toOperatorException(failed).problem());
+            }
+        }
         return claims.publish(cluster)
                 .map(problem ->
                         "the backup store accepts the earlier manager until this one reaches it: "

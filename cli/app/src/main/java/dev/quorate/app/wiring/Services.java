@@ -267,7 +267,8 @@ public final class Services {
     }
 
     public ManagerTakeover takeover() {
-        return new ManagerTakeover(new ClaimService(ports.stores()), changes(), signingKeyRotation(), ports.ids());
+        return new ManagerTakeover(
+                new ClaimService(ports.stores()), changes(), signingKeyRotation(), ports.ids());
     }
 
     public MemberService members() {
