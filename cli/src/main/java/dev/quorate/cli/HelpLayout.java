@@ -114,6 +114,7 @@ final class HelpLayout {
                     "certs rotate-ca start",
                     "certs rotate-ca finish",
                     "certs rotate-ca rollback",
+                    "certs rotate-signing-key",
                     "member add",
                     "member remove",
                     "member replace",

@@ -20,7 +20,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.gameday.Manager;
-/// Rotates the signing key of a model cluster. A copy of the state plays the holder of the old key.
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +38,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
+/// Rotates the signing key of a model cluster. A copy of the state plays the holder of the old key.
 class SigningKeyScenariosTest {
     private static final String ROTATE = "certs rotate-signing-key --wait";
 
@@ -206,6 +206,7 @@ class SigningKeyScenariosTest {
             deployment.pass(30);
 
             elsewhere(story, "--to-revision " + spooled, fingerprint(story)).expect(0);
+            verify(story, "");
         });
     }
 

@@ -55,7 +55,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -364,7 +363,25 @@ public final class ChangeLog {
     /// @throws OperatorException if the store is unreachable or the read-back check fails; with
     ///   [ErrorCode#SPOOL_DAMAGED] if the local file has changed
     public void publish(LocalSegment segment) throws IOException, InterruptedException {
-        if (!publish(segment, PutCondition.IF_ABSENT) && !publish(segment, PutCondition.ALWAYS)) {
+        publish(segment, () -> Files.newInputStream(segment.file()));
+    }
+
+    /// Uploads a segment of a replaced key with the signature of the current key.
+    public void publishSignedBy(LocalSegment segment, SigningKey key)
+            throws IOException, InterruptedException {
+        publish(
+                segment.signedBy(key).orElseThrow(() -> damaged(segment)),
+                () -> segment.openSignedBy(key));
+    }
+
+    private interface Content {
+        InputStream open() throws IOException;
+    }
+
+    private void publish(LocalSegment segment, Content content)
+            throws IOException, InterruptedException {
+        if (!publish(segment, content, PutCondition.IF_ABSENT)
+                && !publish(segment, content, PutCondition.ALWAYS)) {
             throw ErrorCode.UPLOAD_MISMATCH.error(
                     "upload failed the read-back check: the backup store did not return the bytes"
                             + " written to "
@@ -375,31 +392,20 @@ public final class ChangeLog {
         }
     }
 
-    /// Uploads a segment of a replaced key with the signature of the current key.
-    public void publishSignedBy(LocalSegment segment, SigningKey key)
-            throws IOException, InterruptedException {
-        Path copy = segment.file().resolveSibling(UUID.randomUUID() + ".partial");
-        try {
-            publish(segment.signedBy(key, copy).orElseThrow(() -> damaged(segment)));
-        } finally {
-            Files.deleteIfExists(copy);
-        }
-    }
-
-    private boolean publish(LocalSegment segment, PutCondition condition)
+    private boolean publish(LocalSegment segment, Content content, PutCondition condition)
             throws IOException, InterruptedException {
         var key = layout.segment(segment.lineage(), segment.name());
-        var put = store.put(key, out -> send(segment, out), condition);
+        var put = store.put(key, out -> send(segment, content, out), condition);
         return put instanceof PutResult.Stored
                 && readBack(key, segment.bytes()).equals(Optional.of(segment.stored()));
     }
 
     /// Aborts the upload if the file has changed. A corrupt segment can have a valid footer, so the
     /// archiver would otherwise resume after it.
-    private static void send(LocalSegment segment, OutputStream out) throws IOException {
+    private static void send(LocalSegment segment, Content content, OutputStream out)
+            throws IOException {
         var buffer = new byte[UPLOAD_BUFFER_BYTES];
-        try (var in =
-                new DigestingInput(Files.newInputStream(segment.file()), TransferListener.none())) {
+        try (var in = new DigestingInput(content.open(), TransferListener.none())) {
             for (int read = read(in, buffer, segment);
                     read >= 0;
                     read = read(in, buffer, segment)) {

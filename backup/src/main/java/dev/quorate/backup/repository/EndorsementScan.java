@@ -28,11 +28,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.attribute.FileTime;
-/// Collects the signed objects of a repository that a new key will endorse: those that the current
-// key accepts, unless they were written since a leak.
-///
-/// The holder of a leaked key can sign any time, so only the time at which the store received an
-// object counts.
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
@@ -43,6 +38,11 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
+/// Collects the signed objects of a repository that a new key will endorse: those that the current
+/// key accepts, unless they were written since a leak.
+///
+/// The holder of a leaked key can sign any time, so only the time at which the store received an
+/// object counts.
 public final class EndorsementScan {
     private final RepositoryLayout layout;
     private final VerifyingKey current;

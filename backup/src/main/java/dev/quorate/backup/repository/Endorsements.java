@@ -18,13 +18,13 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Base64;
 import java.util.List;
-/// Reads and writes the lists in which a signing key endorses objects of the keys that it replaced.
-// Only readers without the state need them.
-///
-/// Each key has its own list, so a later takeover does not change what a fingerprint can restore.
 import java.util.Optional;
 import java.util.stream.IntStream;
 
+/// Reads and writes the lists in which a signing key endorses objects of the keys that it replaced.
+/// Only readers without the state need them.
+///
+/// Each key has its own list, so a later takeover does not change what a fingerprint can restore.
 public record Endorsements(BackupStore store, RepositoryLayout layout) {
     /// In base64, this fits into a document. A part with fewer digests is the last.
     private static final int PART_DIGESTS = 30_000;

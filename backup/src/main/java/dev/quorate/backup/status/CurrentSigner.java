@@ -9,12 +9,6 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
-/// Coordinates a rotation of the signing key with the archiver, which is the only writer that holds
-// no lock.
-///
-/// A rotation lists the store and replaces the key while it holds [#lockForRotation]. If the
-// archiver finds no such lock and the same key after an upload, the listing of any later rotation
-// has that upload.
 import dev.quorate.manager.state.StateStamp;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -23,6 +17,12 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
 
+/// Coordinates a rotation of the signing key with the archiver, which is the only writer that holds
+/// no lock.
+///
+/// A rotation lists the store and replaces the key while it holds [#lockForRotation]. If the
+/// archiver finds no such lock and the same key after an upload, the listing of any later rotation
+/// has that upload.
 public final class CurrentSigner {
     private static final String ROTATION = "rotation of the signing key";
 

@@ -2,14 +2,14 @@ package dev.quorate.io;
 
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
-/// An immutable set of SHA-256 digests in a compact form: the first 20 bytes of each, in ascending
-// order.
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+/// An immutable set of SHA-256 digests in a compact form: the first 20 bytes of each, in ascending
+/// order.
 public final class DigestSet {
     public static final DigestSet EMPTY = new DigestSet(new byte[0]);
 

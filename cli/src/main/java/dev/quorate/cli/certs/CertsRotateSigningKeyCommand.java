@@ -11,11 +11,11 @@ import dev.quorate.manager.control.Cluster;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-/// Implements `quorate certs rotate-signing-key`.
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
 
+/// Implements `quorate certs rotate-signing-key`.
 @Command(
         name = "rotate-signing-key",
         description = {

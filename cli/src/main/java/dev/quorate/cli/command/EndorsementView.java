@@ -5,9 +5,9 @@ import dev.quorate.backup.repository.EndorsementScan;
 
 import java.time.Instant;
 import java.util.List;
-/// Prints what a new signing key endorses and excludes.
 import java.util.Optional;
 
+/// Prints what a new signing key endorses and excludes.
 public final class EndorsementView {
     private static final int BACKUPS_MAX = 10;
 

@@ -5,12 +5,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-/// The option that limits what a new signing key endorses.
 
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Optional;
 
+/// The option that limits what a new signing key endorses.
 public final class LeakOption {
     @Option(
             names = "--leaked-since",

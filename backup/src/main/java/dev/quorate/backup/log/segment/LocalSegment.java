@@ -1,18 +1,19 @@
 package dev.quorate.backup.log.segment;
 
+import com.google.common.io.ByteStreams;
+
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.io.DiskReserve;
 import dev.quorate.io.Sha256;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -55,24 +56,34 @@ public record LocalSegment(Path file, SegmentName name, Segment segment, Content
         return new LogPosition(lineage(), last(), segment.after());
     }
 
-    /// Writes a copy whose footer another key has signed. The footer keeps the digest of the body.
+    /// Describes the content of [#openSignedBy].
     ///
-    /// @return empty if this segment's file is missing or has changed
-    public Optional<LocalSegment> signedBy(SigningKey key, Path copy) throws IOException {
-        try (var in = Files.newInputStream(file)) {
-            DiskReserve.copy(in, copy);
+    /// @return empty if the file is missing or has changed
+    public Optional<LocalSegment> signedBy(SigningKey key) throws IOException {
+        try (InputStream in = openSignedBy(key)) {
+            ContentDigest digest = ContentDigest.of(in);
+            if (!Sha256.of(file).hex().equals(stored.sha256())) {
+                return Optional.empty();
+            }
+            Segment signed = withSigner(key);
+            return Optional.of(
+                    new LocalSegment(file, SegmentName.of(signed, digest), signed, digest));
         } catch (NoSuchFileException _) {
             return Optional.empty();
         }
-        if (!Sha256.of(copy).hex().equals(stored.sha256())) {
-            return Optional.empty();
-        }
-        Segment signed = segment.with(bytes(), segment.contentSha256(), key.verifyingKey());
+    }
+
+    /// Reads the file with a footer that another key has signed. A full spool has no room for a
+    /// copy.
+    public InputStream openSignedBy(SigningKey key) throws IOException {
+        Segment signed = withSigner(key);
         long footerAt = bytes() - SegmentFooter.encode(signed, 0, key).length;
-        try (var channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
-            channel.write(ByteBuffer.wrap(SegmentFooter.encode(signed, footerAt, key)), footerAt);
-        }
-        var digest = new ContentDigest(Sha256.of(copy).hex(), bytes());
-        return Optional.of(new LocalSegment(copy, SegmentName.of(signed, digest), signed, digest));
+        var footer = new ByteArrayInputStream(SegmentFooter.encode(signed, footerAt, key));
+        return new SequenceInputStream(
+                ByteStreams.limit(Files.newInputStream(file), footerAt), footer);
+    }
+
+    private Segment withSigner(SigningKey key) {
+        return segment.with(bytes(), segment.contentSha256(), key.verifyingKey());
     }
 }

@@ -7,12 +7,12 @@ import dev.quorate.Subcommand;
 import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
-/// The command that an operator saves outside the manager's machine, with the fingerprint of the
-// current signing key.
-///
-/// @param advice a sentence that introduces the command
 import java.util.List;
 
+/// The command that an operator saves outside the manager's machine, with the fingerprint of the
+/// current signing key.
+///
+/// @param advice a sentence that introduces the command
 public record RecoveryCommand(@JsonValue String command, String advice) {
     /// Returns `dr recover-manager` if the cluster has an escrow, and otherwise [#restore]. Does
     /// not contact the store.

@@ -4,8 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.app.Errors;
-/// Builds the key that replaces a repository's signing key, from a scan of its stores. Rotations
-// and takeovers share it.
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.repository.BackupRepository;
@@ -24,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
+/// Builds the key that replaces a repository's signing key, from a scan of its stores. Rotations
+/// and takeovers share it.
 public final class SuccessorKey {
     /// A shared state limits all keys and certificates of a cluster to 1 MiB.
     private static final int SHARED_ENDORSED_MAX = 20_000;

@@ -34,22 +34,6 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-/// Replaces the key that signs a cluster's backups. It changes no member, and deletes nothing from
-// a store.
-///
-/// 1. Take the backup and verification locks. The archiver keeps new segments in its spool; see
-// [CurrentSigner].
-/// 2. Scan both stores, and create a key that endorses their objects; see [SuccessorKey].
-/// 3. Store the list of endorsements. It has no effect yet, because no reader trusts the new key.
-/// 4. Replace the key in the state. **This is the point of no return.** A daemon restarts its
-// archiver.
-/// 5. After a leak, record the excluded revisions as a gap, so that they are not reported as
-// deleted.
-/// 6. Record in the stores that the earlier keys are replaced. Each backup adds missing records
-// too.
-/// 7. Take a backup, which also signs `cluster.json`, the escrow and the control plane files again.
-///
-/// A run after an interruption starts over with another key, which is correct after every step.
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -63,6 +47,22 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
+/// Replaces the key that signs a cluster's backups. It changes no member, and deletes nothing from
+/// a store.
+///
+/// 1. Take the backup and verification locks. The archiver keeps new segments in its spool; see
+///    [CurrentSigner].
+/// 2. Scan both stores, and create a key that endorses their objects; see [SuccessorKey].
+/// 3. Store the list of endorsements. It has no effect yet, because no reader trusts the new key.
+/// 4. Replace the key in the state. **This is the point of no return.** A daemon restarts its
+///    archiver.
+/// 5. After a leak, record the excluded revisions as a gap, so that they are not reported as
+///    deleted.
+/// 6. Record in the stores that the earlier keys are replaced. Each backup adds missing records
+///    too.
+/// 7. Take a backup, which also signs `cluster.json`, the escrow and the control plane files again.
+///
+/// A run after an interruption starts over with another key, which is correct after every step.
 public record SigningKeyRotation(Repositories repositories, InstantSource clock) {
     private static final String UNCHANGED = "The key and the backups are unchanged.";
     private static final String EXCLUDED = "excluded after a leak of the signing key";
