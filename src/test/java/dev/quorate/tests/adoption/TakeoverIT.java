@@ -25,6 +25,7 @@ import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -86,8 +87,20 @@ class TakeoverIT {
         elsewhere("--to-snapshot", oldBackup, "--trust", newKey).expect(0);
         elsewhere("--latest", "--trust", oldKey)
                 .expectRefusal(12, "new signing key", "--to-revision 2");
-        old.run("backup", "now", "-c", "prod")
-                .expectRefusal(6, "another manager took over", "quorate cluster forget -c prod");
+        assertThat(old.succeed("backup", "now", "-c", "prod").err()).contains("an unknown key");
+        old.run(
+                        "backup",
+                        "prune",
+                        "-c",
+                        "prod",
+                        "--keep",
+                        "1",
+                        "--window",
+                        "0s",
+                        "--confirm",
+                        "prod",
+                        "--yes")
+                .expectRefusal(6, "an unknown key", "quorate cluster forget -c prod");
         next.succeed(
                 "backup",
                 "prune",
@@ -117,7 +130,7 @@ class TakeoverIT {
         var lineage = first.lineage();
 
         var second = new AdoptedCluster(next, etcd, directory, "--trust", signer(old));
-        expectStopped(first, states);
+        expectOnlyAdditions(first, states);
         second.startDaemon();
         archive(second, identity, states);
 
@@ -138,23 +151,20 @@ class TakeoverIT {
     }
 
     /// Writes a key and checks that the daemon reports why it does not upload it.
-    private void expectStopped(AdoptedCluster replaced, Map<Long, Map<String, String>> states)
+    private void expectOnlyAdditions(AdoptedCluster replaced, Map<Long, Map<String, String>> states)
             throws Exception {
         var before = files();
         states.put(replaced.put("while", "no daemon archives"), replaced.live());
         await(
-                "the daemon to stop",
+                "the daemon to notice",
                 () -> replaced.status().toString().replaceAll("\\s+", " "),
-                text ->
-                        text.contains("this manager has stopped writing")
-                                && text.contains("archiving is failing")
-                                && text.contains("quorate cluster forget -c prod"));
-        old.run("backup", "verify", "-c", "prod").expectRefusal(6, "another manager took over");
-        assertThat(files()).isEqualTo(before);
+                text -> saysWhy(text) && text.contains("quorate cluster forget -c prod"));
+        await("a new object", this::files, now -> now.size() > before.size());
+        assertThat(files()).containsAll(before);
     }
 
     private boolean saysWhy(String status) {
-        return status.replaceAll("\\s+", " ").contains("another manager took over");
+        return status.replaceAll("\\s+", " ").contains("an unknown key");
     }
 
     private static void archive(
@@ -337,6 +347,7 @@ class TakeoverIT {
         third.succeed(
                 "dr",
                 "recover-manager",
+                "--yes",
                 "--store",
                 "file://" + store,
                 "--identity",
@@ -375,6 +386,25 @@ class TakeoverIT {
         next.succeed(adopt("--trust", signer(old), "--recipient", RECIPIENT));
     }
 
+    @Test
+    void inheritsNoSettingsFromObjectsThatWerePutBack() throws Exception {
+        old.succeed(adopt());
+        List<String> mutable = List.of("cluster.json", "claim.json");
+        for (String name : mutable) {
+            Files.copy(store.resolve("prod/" + name), directory.resolve(name));
+        }
+        old.succeed("cluster", "forget", "-c", "prod", "--yes");
+        old.succeed(adopt("--recipient", RECIPIENT));
+        for (String name : mutable) {
+            Files.move(
+                    directory.resolve(name),
+                    store.resolve("prod/" + name),
+                    StandardCopyOption.REPLACE_EXISTING);
+        }
+
+        next.run(adopt("--trust", signer(old))).expectRefusal(6, "--recipient AGE_KEY");
+    }
+
     private String[] adopt(String... more) {
         return AdoptedCluster.adopt(etcd.adoptFlags(), store, more);
     }
@@ -402,6 +432,7 @@ class TakeoverIT {
     private List<String> files() throws IOException {
         try (Stream<Path> files = Files.walk(store)) {
             return files.filter(Files::isRegularFile)
+                    .filter(file -> !file.toString().contains("partial"))
                     .map(file -> file + " " + file.toFile().lastModified())
                     .sorted()
                     .toList();

@@ -92,7 +92,7 @@ public record FencedStore(
     /// Explains a succession record that no trusted key has signed. A takeover without the old key
     /// cannot be told from a forgery.
     public static OperatorException unknownSuccessor(String cluster, String object) {
-        return ErrorCode.SIGNER_REPLACED.error(
+        return ErrorCode.UNKNOWN_SUCCESSOR.error(
                 "an unknown key claims to have replaced the signing key, so this manager adds"
                         + " backups, but deletes and overwrites nothing in the store",
                 "The backups are unchanged.",

@@ -61,7 +61,7 @@ record Takeover(
         var replaced = repository.successions().replacement(earlier);
         if (replaced.isPresent()) {
             throw refused(
-                    ErrorCode.SIGNER_REPLACED,
+                    ErrorCode.UNKNOWN_SUCCESSOR,
                     "the trusted key is outdated: " + replaced.get().text(),
                     Remedy.check("pass the fingerprint that the other manager printed with --trust")
                             .then(replaced.get().undo()));
@@ -120,8 +120,8 @@ record Takeover(
         if (encrypted && spec.isEmpty() && next.backup().recipients().isEmpty()) {
             throw refused(
                     ErrorCode.STORE_DOCUMENT_DAMAGED,
-                    "the backups are encrypted, but their settings in cluster.json are missing or"
-                            + " not trusted",
+                    "the backups are encrypted, but their settings in cluster.json are missing,"
+                            + " outdated or not trusted",
                     Remedy.repeat().with("--recipient", "AGE_KEY"));
         }
     }

@@ -245,7 +245,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             var last = catalog.newest().orElseThrow();
             return new Resolution.Unreachable(
                     Failure.WRONG_KEY,
-                    ErrorCode.SIGNER_REPLACED,
+                    ErrorCode.UNKNOWN_SUCCESSOR,
                     "cannot restore the latest point: %s, and the trusted key covers only revisions up to %d"
                             .formatted(replaced.get(), last.revision()),
                     catalog,
