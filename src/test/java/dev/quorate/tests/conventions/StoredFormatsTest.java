@@ -51,6 +51,7 @@ class StoredFormatsTest {
                     "manager.apply.EndpointsHook$LastRun",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
+                    "backup.status.ReturnedCopies",
                     "backup.status.SecondaryStatus",
                     "backup.status.SecondaryStatus$Drills",
                     "backup.status.StoreInventory",

@@ -78,6 +78,11 @@ public final class LossAudit {
         return unannounced;
     }
 
+    /// Records that the operator has accepted the loss of all writes that are missing now.
+    public void accepted(Map<String, Long> acknowledged, Map<String, Long> present) {
+        var _ = unannounced(acknowledged, present);
+    }
+
     int lost() {
         return lost.size();
     }

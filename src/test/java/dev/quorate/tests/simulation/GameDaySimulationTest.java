@@ -92,10 +92,15 @@ class GameDaySimulationTest {
         // Every tenth seed begins with a power cut.
         long number =
                 seed % Scenario.FIRST_POWER_CUT + (seed % 10 == 3 ? Scenario.FIRST_POWER_CUT : 0);
-        Scenario scenario = Scenario.of(number).withoutTls();
+        boolean partition = seed % 10 == 7;
+        Scenario scenario = partition ? PartitionDay.setUp(seed) : Scenario.of(number).withoutTls();
         try (var deployment = new Deployment(seed)) {
             try (GameDay day = deployment.create(scenario)) {
-                day.play();
+                if (partition) {
+                    new PartitionDay(deployment, day).play(seed / 10);
+                } else {
+                    day.play();
+                }
                 addTrouble(deployment, day);
                 return Optional.empty();
             } catch (Exception | AssertionError | Violation failed) {

@@ -3,6 +3,7 @@ package dev.quorate.tests.simulation;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.ArchivingService;
 import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.OldDataWatcher;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.wiring.Ports;
@@ -12,6 +13,7 @@ import dev.quorate.backup.archiver.SteppedArchiver;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.simulation.ModelProgram;
@@ -64,6 +66,7 @@ final class ModelDaemon {
         start("daemon-repair", ModelDaemon::reconcile);
         start("daemon-archive", ModelDaemon::archive);
         start("daemon-tasks", ModelDaemon::runTasks);
+        start("daemon-old-data", ModelDaemon::watchOldData);
     }
 
     private void start(String name, Loop loop) {
@@ -107,6 +110,20 @@ final class ModelDaemon {
                 } catch (OperatorException failed) {
                     session.recordFailure(failed);
                     ports.program.clock().pause(RETRY);
+                }
+            }
+        }
+    }
+
+    private static void watchOldData(
+            ModelPorts ports, AutomationService automation, StoredClusterState state)
+            throws IOException, InterruptedException {
+        var watcher = new OldDataWatcher(automation, state, ModelSite::binaries);
+        while (true) {
+            ports.program.clock().pause(TASK_INTERVAL);
+            if (state.record().inPlace().isPresent()) {
+                try (var cluster = automation.open(state)) {
+                    watcher.run(Optional.of(cluster.observe(Cluster.PROBE_TIMEOUT)));
                 }
             }
         }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.catalog;
 
+import dev.quorate.Text;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
@@ -11,7 +12,10 @@ import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The result of reading a backup's `hold.json`.
 ///
@@ -21,7 +25,64 @@ public record RetentionHold(boolean effective, Optional<String> problem) {
     static final RetentionHold NONE = new RetentionHold(false, Optional.empty());
 
     /// The content of `hold.json`.
-    public record Stored(int format, String id, String reason) {}
+    public record Stored(int format, String id, String reason, Optional<SplitBrain> splitBrain) {}
+
+    /// The writes that members accepted beyond the source of an in-place restore or a quorum
+    /// recovery.
+    ///
+    /// @param copies the quarantined data that was read, each as `HOST/DIRECTORY`
+    /// @param keys the keys that were written in these revisions, and existed at the end
+    /// @param deletions the deletions of keys in these revisions, unless they were compacted
+    /// @param exact false if the data was damaged, so that it may lack writes
+    /// @param accepted whether the operator has decided about the writes
+    public record SplitBrain(
+            List<String> copies,
+            long firstRevision,
+            long lastRevision,
+            long keys,
+            long deletions,
+            boolean exact,
+            boolean accepted) {
+        public SplitBrain {
+            copies = copies.stream().distinct().sorted().toList();
+        }
+
+        public SplitBrain asAccepted() {
+            return new SplitBrain(
+                    copies, firstRevision, lastRevision, keys, deletions, exact, true);
+        }
+
+        /// Combines two records of the same writes.
+        public SplitBrain and(SplitBrain other) {
+            return new SplitBrain(
+                    Stream.concat(copies.stream(), other.copies.stream()).toList(),
+                    firstRevision,
+                    lastRevision,
+                    keys,
+                    deletions,
+                    exact,
+                    accepted || other.accepted);
+        }
+
+        /// Returns text such as `revisions 8 to 20 (12 keys, 1 deletion) from the old members on
+        /// h1, h2`.
+        public String describe() {
+            String changes = Text.count(keys, "key");
+            if (deletions > 0) {
+                changes += ", " + Text.count(deletions, "deletion");
+            }
+            if (!exact) {
+                changes += ", and possibly more in damaged data";
+            }
+            String hosts =
+                    copies.stream()
+                            .map(copy -> copy.split("/", 2)[0])
+                            .distinct()
+                            .collect(Collectors.joining(", "));
+            return "revisions %d to %d (%s) from the old members on %s"
+                    .formatted(firstRevision, lastRevision, changes, hosts);
+        }
+    }
 
     /// Ignores a hold only if another key validly signed it. A hold with any other defect may be a
     /// corrupt copy of a real one, so it still protects the backup.

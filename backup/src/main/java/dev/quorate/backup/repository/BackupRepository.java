@@ -479,9 +479,40 @@ public final class BackupRepository {
     /// @throws OperatorException [Failure#NOT_FOUND] if the backup was deleted after it was listed
     public void hold(Manifest manifest, String reason, SigningKey key)
             throws IOException, InterruptedException {
+        hold(manifest, reason, splitBrain(manifest, key.verifyingKey()), key);
+    }
+
+    /// Returns the split brain whose writes a backup has, according to a hold that this key has
+    /// signed.
+    public Optional<RetentionHold.SplitBrain> splitBrain(Manifest manifest, VerifyingKey owner)
+            throws IOException {
+        if (!manifest.lineage().imported()) {
+            return Optional.empty();
+        }
+        try {
+            SignedJson json = SignedJson.read(store, holdKey(manifest));
+            RetentionHold.Stored hold = json.as(RetentionHold.Stored.class);
+            boolean authentic =
+                    json.signatureStatus().isSignedBy(owner)
+                            && hold.id().equals(manifest.id().toString());
+            return authentic ? hold.splitBrain() : Optional.empty();
+        } catch (NoSuchFileException | DocumentException | UnreadableException unusable) {
+            // The catalog reports a defective hold, and the hosts still show the split brain.
+            return Optional.empty();
+        }
+    }
+
+    /// Holds a backup, and records the split brain whose writes it has.
+    public void hold(
+            Manifest manifest,
+            String reason,
+            Optional<RetentionHold.SplitBrain> splitBrain,
+            SigningKey key)
+            throws IOException, InterruptedException {
         var content =
                 SignedJson.write(
-                        new RetentionHold.Stored(1, manifest.id().toString(), reason), key);
+                        new RetentionHold.Stored(1, manifest.id().toString(), reason, splitBrain),
+                        key);
         store.put(holdKey(manifest), ObjectSource.of(content), PutCondition.ALWAYS);
         if (!complete(manifest)) {
             store.delete(holdKey(manifest));

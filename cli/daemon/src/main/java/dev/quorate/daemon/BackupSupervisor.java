@@ -2,11 +2,13 @@ package dev.quorate.daemon;
 
 import dev.quorate.app.activity.ActivityRecorder;
 import dev.quorate.app.automation.AutomationService;
+import dev.quorate.app.automation.OldDataWatcher;
 import dev.quorate.app.automation.SecondaryCopier;
 import dev.quorate.backup.archiver.ChangeListener;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.daemon.metrics.ClusterCollector;
+import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -35,6 +37,7 @@ final class BackupSupervisor implements AutoCloseable {
 
     private final AutomationService automation;
     private final JobDispatcher schedules;
+    private final ClusterReconciler.Binaries binaries;
     private final Map<String, Archiving> archiving = new ConcurrentHashMap<>();
     private final Map<String, Monitoring> monitoring = new ConcurrentHashMap<>();
 
@@ -42,7 +45,8 @@ final class BackupSupervisor implements AutoCloseable {
 
     private record Monitoring(ActivityRecorder activity, List<Worker> workers, Worker secondary) {}
 
-    BackupSupervisor(AutomationService automation) {
+    BackupSupervisor(AutomationService automation, ClusterReconciler.Binaries binaries) {
+        this.binaries = binaries;
         this.automation = automation;
         this.schedules = new JobDispatcher(automation);
     }
@@ -51,6 +55,7 @@ final class BackupSupervisor implements AutoCloseable {
     void start(StoredClusterState cluster, ClusterCollector collector) {
         var name = cluster.name();
         var activity = new ActivityRecorder(cluster, automation.clock());
+        var oldData = new OldDataWatcher(automation, cluster, binaries);
         monitoring.put(
                 name,
                 new Monitoring(
@@ -80,6 +85,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         name,
                                         INVENTORY_INTERVAL,
                                         () -> automation.checkInventory(cluster)),
+                                Worker.periodic(
+                                        "old-data",
+                                        name,
+                                        OldDataWatcher.INTERVAL,
+                                        () -> oldData.run(collector.lastView())),
                                 Worker.periodic(
                                         "escrow",
                                         name,

@@ -134,7 +134,7 @@ final class ClusterSupervisor implements AutoCloseable {
         this.automation =
                 new AutomationService(
                         directory, DaemonWatch::new, jobs, ports.connector(), ports.stores());
-        this.backups = new BackupSupervisor(automation);
+        this.backups = new BackupSupervisor(automation, binaries);
         this.logs = new PeriodicTask(LOG_ROTATION_INTERVAL, automation::rotateLogs);
         // This thread is never joined, because a disk may hang.
         Thread.ofPlatform().daemon().name("member-logs").start(logs);

@@ -1,7 +1,9 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
@@ -21,8 +23,9 @@ import java.util.Optional;
         description = {
             "Stop reporting backups or data that were lost outside Quorate",
             "Checks the store again, lists what is missing, and ends the BackupsMissing,"
-                + " ArchiveMismatch, HistoryLost, NewLineage and ContinuityUnverified conditions."
-                + " The store is not changed."
+                + " ArchiveMismatch, HistoryLost, NewLineage, ContinuityUnverified, SplitBrain and"
+                + " OldDataUnexamined conditions. Nothing is deleted, and the backup of a split"
+                + " brain stays held."
         },
         footer = {"  quorate backup accept-loss -c prod"})
 public final class BackupAcceptLossCommand extends BaseCommand {
@@ -34,10 +37,11 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             boolean dryRun,
             Optional<String> missing,
             Optional<String> lostHistory,
-            List<String> mismatches) {}
+            List<String> mismatches,
+            List<String> oldData) {}
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         try (var cluster = clusters().open(option.required())) {
             var service = services().inventory(cluster);
@@ -61,11 +65,24 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             var mismatches =
                     service.openMismatches().stream().map(HistoryFindings.Mismatch::text).toList();
             mismatches.forEach(text -> terminal.note("Not used for restores: " + text));
-            var found = !mismatches.isEmpty() || loss.isPresent() || lineage.isPresent();
+            SplitBrainService splitBrains = services().splitBrains(terminal);
+            // Whatever can be saved is saved before the operator gives it up.
+            ReturnedCopies returned =
+                    confirm.dryRun
+                            ? splitBrains.find(cluster)
+                            : splitBrains.examine(cluster, caller(), terminal);
+            List<String> oldData = returned.describeOpen();
+            oldData.forEach(terminal::warning);
+            var found =
+                    !mismatches.isEmpty()
+                            || !oldData.isEmpty()
+                            || loss.isPresent()
+                            || lineage.isPresent();
             var accept = found && !confirm.dryRun;
             if (accept) {
                 terminal.confirm(confirm, "Stop reporting this loss");
                 service.acceptLoss(inventory, lineage);
+                splitBrains.accept(cluster, returned, caller());
             }
             String text;
             if (accept) {
@@ -76,7 +93,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                 text = "Nothing is missing.";
             }
             terminal.print(
-                    new Result(confirm.dryRun, loss, history, mismatches),
+                    new Result(confirm.dryRun, loss, history, mismatches, oldData),
                     output.format,
                     _ -> terminal.data(text));
             return ExitCode.DONE;

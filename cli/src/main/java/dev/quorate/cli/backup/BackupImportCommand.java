@@ -41,9 +41,8 @@ public final class BackupImportCommand extends RepositoryCommand {
                                 "The import may be incomplete. Existing backups are unchanged.");
                 var scope = openForWriting()) {
             var imported =
-                    services()
-                            .snapshotFiles()
-                            .importInto(scope, file, caller(), waiting.lockTimeout(), terminal);
+                    SnapshotFileService.importInto(
+                            scope, file, caller(), waiting.lockTimeout(), terminal);
             var backup = imported.backup();
             if (!imported.checksumVerified()) {
                 terminal.warning(SnapshotFileService.NO_CHECKSUM);

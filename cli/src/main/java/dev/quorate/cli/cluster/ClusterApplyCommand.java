@@ -1,9 +1,12 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
@@ -68,20 +71,51 @@ public final class ClusterApplyCommand extends ChangeCommand {
             }
             awaitReady(cluster);
             var plan = service.planApply(cluster, file, escrowKeys, terminal());
-            execute(
-                    plan,
-                    () -> terminal().confirmSpec(change, confirm, cluster.name(), plan.changes()),
-                    subject(cluster) + " reconciled");
+            try {
+                execute(
+                        plan,
+                        () ->
+                                terminal()
+                                        .confirmSpec(
+                                                change, confirm, cluster.name(), plan.changes()),
+                        subject(cluster) + " reconciled");
+            } catch (OperatorException failed) {
+                // Old members are stopped first, even if the cluster cannot be repaired.
+                if (failed.failure() != Failure.INTERRUPTED
+                        && (plan.isRefused() || !failed.changedNothing())) {
+                    var _ = examineOldData(cluster);
+                }
+                throw failed;
+            }
+            boolean settled = examineOldData(cluster);
             var complete =
                     reissueCertificates(
                             cluster, plan.desired().requireManaged().tls().extraNames());
             var drift = service.flagDrift(plan);
             printDrift(terminal(), cluster.name(), drift);
             var hookFailed = EndpointsHook.failure(cluster.spec(), cluster.state()).isPresent();
-            return (drift.isEmpty() && complete && !hookFailed) || change.dryRun
+            return (drift.isEmpty() && complete && !hookFailed && settled) || change.dryRun
                     ? ExitCode.DONE
                     : ExitCode.WARNINGS;
         }
+    }
+
+    /// Saves the writes of members that have outlived a restore, and returns whether nothing is
+    /// left to do about them.
+    private boolean examineOldData(Cluster cluster) throws IOException, InterruptedException {
+        if (change.dryRun) {
+            return true;
+        }
+        Terminal terminal = terminal();
+        ReturnedCopies returned =
+                services().splitBrains(terminal).examine(cluster, caller(), terminal);
+        returned.describeOpen().forEach(terminal::warning);
+        if (returned.describeOpen().isEmpty()) {
+            return true;
+        }
+        terminal.next(
+                Subcommand.CLUSTER_STATUS.on(cluster.name()).comment("shows how to continue"));
+        return false;
     }
 
     /// Reissues the certificates after a change to `tls.extraNames`, and returns whether every

@@ -18,9 +18,10 @@ public final class OverrideOptions {
             paramLabel = "CHECK",
             description =
                     "Override a safety check. For stop, restart and upgrade, quorum-margin allows"
-                            + " the cluster to lose quorum. For destroy and in-place restores,"
-                            + " unreachable-hosts leaves lost hosts as they are. For restore keys,"
-                            + " kubernetes-keys writes the keys of Kubernetes objects.")
+                        + " the cluster to lose quorum. For destroy and in-place restores,"
+                        + " unreachable-hosts leaves lost hosts as they are, and risks a split"
+                        + " brain if they still serve clients. For restore keys, kubernetes-keys"
+                        + " writes the keys of Kubernetes objects.")
     private @Nullable String check;
 
     @Option(

@@ -79,6 +79,12 @@ public final class RestoreKeysCommand extends BaseCommand {
     @Option(names = "--values", description = "Also show the values.")
     private boolean values;
 
+    @Option(
+            names = "--changed-after",
+            paramLabel = "REVISION",
+            description = "Select only the keys that were last written after this revision.")
+    private long changedAfter;
+
     @Mixin private ClusterOption option;
     @Mixin private StoreOptions store;
     @Mixin private IdentityOption identity;
@@ -106,7 +112,8 @@ public final class RestoreKeysCommand extends BaseCommand {
                         .choosing(history.choice())
                         .withIdentities(identity.identities())) {
             var service = services().keyRestores(scope);
-            try (var selection = service.select(wanted, keys.scope(), terminal())) {
+            try (var selection =
+                    service.select(wanted, keys.scope(), terminal()).changedAfter(changedAfter)) {
                 view.point(selection.point());
                 if (into != null) {
                     var access =

@@ -152,7 +152,8 @@ public record ClusterContext(
             var current = record.inPlace().isEmpty();
             for (var operation : state.journal().operations()) {
                 if (operation.planned()
-                        && operation.intent() instanceof Intent.Restore(var incarnation, var _)) {
+                        && operation.intent()
+                                instanceof Intent.Restore(var incarnation, var _, var _)) {
                     current = incarnation.equals(record.incarnation());
                 }
                 for (var entry : operation.entries()) {

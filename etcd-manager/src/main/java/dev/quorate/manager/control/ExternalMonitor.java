@@ -48,7 +48,10 @@ public final class ExternalMonitor implements ClusterMonitor {
         if (view.quorum().held()) {
             events.healthy("the cluster has quorum", view.at());
         } else {
-            var problem = view.answers().isEmpty() ? "no member is responding" : "quorum is lost";
+            var problem =
+                    view.answers().isEmpty()
+                            ? "no member is responding"
+                            : "quorum cannot be confirmed";
             events.waiting(
                     problem + "; Quorate does not repair adopted clusters",
                     view.at(),

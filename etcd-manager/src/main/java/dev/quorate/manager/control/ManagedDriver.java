@@ -269,11 +269,21 @@ public final class ManagedDriver implements InPlaceDriver {
         var _ =
                 context.run(
                         new Cluster.Request(
-                                request, options.command(), options.user(), options.timeout()),
+                                withUnfenced(request),
+                                options.command(),
+                                options.user(),
+                                options.timeout()),
                         lock,
                         _ -> source.binaries(),
                         Optional.of(new Prepared(source, prepared)),
                         options.steps());
+    }
+
+    private Intent.Restore withUnfenced(Intent.Restore request) throws IOException {
+        return new Intent.Restore(
+                request.incarnation(),
+                request.placements(),
+                context.record().inPlace().flatMap(ClusterRecord.InPlace::unfenced));
     }
 
     @Override

@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
 /// @param readOnly whether missing permissions, a full disk or a disk error prevent quarantining
 ///   the data; set only if there is a record and no process
 /// @param unit empty if no service manager runs the member
+/// @param returned the quarantine directories whose reason [QuarantineName#isReturned] accepts
 public record HostFacts(
         MemberRecord record,
         MemberProcess process,
@@ -37,7 +38,8 @@ public record HostFacts(
         Optional<Writer> writer,
         String otherVolume,
         boolean readOnly,
-        Optional<Unit> unit) {
+        Optional<Unit> unit,
+        List<String> returned) {
     private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0a-\\x1f\\x7f-\\x9f]");
 
     /// The length of `logTail`.
@@ -48,6 +50,23 @@ public record HostFacts(
 
     public HostFacts {
         logTail = List.copyOf(logTail);
+        returned = List.copyOf(returned);
+    }
+
+    public HostFacts withReturned(List<String> names) {
+        return new HostFacts(
+                record,
+                process,
+                data,
+                freeBytes,
+                logTail,
+                failure,
+                logEnd,
+                writer,
+                otherVolume,
+                readOnly,
+                unit,
+                names);
     }
 
     /// Splits a log into lines and replaces control characters with `?`. Keeps tabs, unlike
@@ -92,7 +111,8 @@ public record HostFacts(
                 writer,
                 otherVolume,
                 readOnly,
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 
     /// The member and cluster IDs in the WAL's metadata.

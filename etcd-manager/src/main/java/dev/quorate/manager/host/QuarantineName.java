@@ -50,4 +50,9 @@ public record QuarantineName(Instant when, String reason) {
     public String toString() {
         return "quarantine-" + TIME.format(when) + "-" + reason;
     }
+
+    /// Returns whether a reason marks the data of a member that has outlived an in-place restore.
+    public static boolean isReturned(String reason) {
+        return reason.startsWith("before-restore-returned");
+    }
 }

@@ -62,13 +62,15 @@ public record HostView(
     /// @param readOnly whether a stopped member's directory is read-only
     /// @param restarts the automatic restarts by systemd that this process has observed in the last
     ///   minutes
+    /// @param returned the quarantine directories of members that have outlived an in-place restore
     public record Diagnostics(
             OptionalLong logEnd,
             String otherVolume,
             List<String> drift,
             OptionalLong freeBytes,
             boolean readOnly,
-            int restarts) {
+            int restarts,
+            List<String> returned) {
         public static final Diagnostics NONE = new Diagnostics(OptionalLong.empty(), "", List.of());
 
         public Diagnostics(OptionalLong logEnd, String otherVolume, List<String> drift) {
@@ -81,11 +83,12 @@ public record HostView(
                 List<String> drift,
                 OptionalLong freeBytes,
                 boolean readOnly) {
-            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0);
+            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0, List.of());
         }
 
         public Diagnostics {
             drift = List.copyOf(drift);
+            returned = List.copyOf(returned);
         }
     }
 

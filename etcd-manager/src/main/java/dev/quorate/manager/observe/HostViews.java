@@ -88,7 +88,8 @@ final class HostViews {
                                 ? OptionalLong.of(facts.freeBytes())
                                 : OptionalLong.empty(),
                         facts.readOnly(),
-                        inspections.recentRestarts(host)));
+                        inspections.recentRestarts(host),
+                        facts.returned()));
     }
 
     private List<String> drift(HostSpec host, DataOwner identity, HostFacts facts) {

@@ -2,9 +2,11 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.QuarantineData;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 
+import java.util.List;
 import java.util.Optional;
 
 /// Stops the members that an in-place restore has superseded, and quarantines their data.
@@ -30,8 +32,20 @@ record Fencing(PlanContext context) {
                 .allow(
                         host.running()
                                 ? new StopMember(host.name(), member)
-                                : new QuarantineData(
-                                        host.name(), member, QuarantineData.BEFORE_RESTORE),
+                                : new QuarantineData(host.name(), member, quarantineReason(host)),
                         REASON);
+    }
+
+    /// The name of the directory tells every manager that the data may have writes of a split
+    /// brain.
+    private String quarantineReason(HostView host) {
+        if (host.data() == HostView.Data.NONE) {
+            return QuarantineData.BEFORE_RESTORE;
+        }
+        if (context.operation().intent() instanceof Intent.Restore restore
+                && !restore.unfenced().orElse(List.of()).contains(host.name())) {
+            return QuarantineData.BEFORE_RESTORE;
+        }
+        return QuarantineData.RETURNED;
     }
 }

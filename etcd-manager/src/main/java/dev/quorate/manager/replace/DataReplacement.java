@@ -163,6 +163,10 @@ public record DataReplacement(
                             order.served(),
                             DataReplacementPlanner.replaced(record, report, saved),
                             DataReplacementPlanner.source(record, report, order.request()));
+            next =
+                    next.withUnfenced(
+                            DataReplacementPlanner.unfenced(
+                                    record, report, order.layout().unreachable()));
         } catch (OperatorException | IOException failed) {
             try {
                 driver.discard(request, source, lock);

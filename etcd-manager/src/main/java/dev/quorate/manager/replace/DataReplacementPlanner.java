@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Decides how a replacement of data continues. All methods are pure functions.
@@ -152,6 +153,24 @@ public final class DataReplacementPlanner {
         return mayHaveServed(record, report)
                 ? new Previous(record.incarnation(), saved)
                 : record.inPlace().orElseThrow().previous();
+    }
+
+    /// Returns the hosts whose writes the plan of a new replacement has not seen: the unreachable
+    /// ones, and those with a member that has outlived an earlier replacement.
+    static List<String> unfenced(
+            ClusterRecord record, DataReport report, List<String> unreachable) {
+        var hosts = new TreeSet<>(unreachable);
+        List<String> earlier = record.inPlace().flatMap(InPlace::unfenced).orElse(List.of());
+        for (Copy copy : report.hosts()) {
+            boolean superseded =
+                    !copy.incarnation().isEmpty()
+                            && !copy.incarnation().equals(record.incarnation());
+            if (superseded
+                    && (record.state() != State.RESTORING || earlier.contains(copy.host()))) {
+                hosts.add(copy.host());
+            }
+        }
+        return List.copyOf(hosts);
     }
 
     /// Returns the state whose best copy an undo or a quorum recovery restores. Returns empty for a

@@ -21,6 +21,14 @@ import java.util.stream.Stream;
 
 /// Decides which hosts an in-place restore uses, and finds those that it cannot fence.
 public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
+    /// What the operator accepts with `--override unreachable-hosts`.
+    public static final String RISK =
+            "If they still serve clients behind a network partition, this causes a split brain: two"
+                    + " clusters accept writes, and this one lacks those of the other.";
+
+    /// The member numbers that are left out for members whose names cannot be found out.
+    private static final int UNKNOWN_NAMES = 100;
+
     /// Returns the hosts on which a member may keep running, because it cannot be stopped.
     private List<HostView> unfenced() {
         return view.hosts().stream()
@@ -104,6 +112,7 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                                     managed
                                             ? "the daemon or `cluster apply` stops them"
                                             : "you stop them"));
+            notes.add(RISK);
         }
         if (members.size() < spec.members()) {
             notes.add(
@@ -161,7 +170,7 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                 usable.stream().filter(host -> rank(host) == lastRank).map(HostView::spec).toList();
         var spread = Placement.initial(spec.withHosts(equal).withMembers(members - certain.size()));
         var hosts = Stream.concat(certain.stream(), spread.stream().map(Placement::host)).toList();
-        int first = highestNumber(usedNames) + 1;
+        int first = firstNumber(usedNames);
         return IntStream.range(0, members)
                 .mapToObj(i -> new Placement(hosts.get(i), spec.name() + "-" + (first + i)))
                 .toList();
@@ -180,12 +189,22 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                         && host.foreignCluster().isEmpty());
     }
 
+    private int firstNumber(List<String> usedNames) {
+        int next = highestNumber(usedNames) + 1;
+        if (view.membership().isEmpty() && !unfenced().isEmpty()) {
+            // The journal may be lost or outdated, so nothing shows the names on those hosts.
+            return next + UNKNOWN_NAMES;
+        }
+        return next;
+    }
+
     private int highestNumber(List<String> usedNames) {
         var recorded =
                 view.hosts().stream()
                         .flatMap(host -> host.identity().stream())
                         .map(DataOwner::member);
-        return Stream.concat(usedNames.stream(), recorded)
+        Stream<String> listed = view.members().stream().map(seen -> seen.member().name());
+        return Stream.concat(usedNames.stream(), Stream.concat(recorded, listed))
                 .filter(name -> name.matches(spec.name() + "-[0-9]{1,9}"))
                 .mapToInt(name -> Integer.parseInt(name.substring(spec.name().length() + 1)))
                 .max()
@@ -203,8 +222,8 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
         Remedy remedy =
                 reach.then(
                                 Remedy.check(
-                                        "check that these hosts are off or cut off from clients,"
-                                                + " and only then run:"))
+                                        "to avoid a split brain, check that these hosts are off or"
+                                                + " cut off from clients, and only then run:"))
                         .then(
                                 Remedy.repeat()
                                         .with(

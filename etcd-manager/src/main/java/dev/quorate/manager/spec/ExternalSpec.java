@@ -125,6 +125,26 @@ public record ExternalSpec(
                 .orElse("sh -c 'mv /etc/kubernetes/manifests/*.yaml /etc/kubernetes/'");
     }
 
+    /// Returns the commands that save the writes of nodes that have outlived an in-place restore.
+    ///
+    /// @param restored the revision that was restored
+    public static Remedy saveReturnedWrites(String cluster, long restored) {
+        String file = "split-brain.db";
+        Remedy rescue =
+                Subcommand.DR_RESCUE
+                        .with("DATA_DIR", "--to-file", file)
+                        .comment(
+                                "with a copy of each stopped node's data directory, to save the"
+                                        + " writes of a split brain");
+        Remedy store = Subcommand.BACKUP_IMPORT.on(cluster).with(file).comment("prints the ID");
+        Remedy list =
+                Subcommand.RESTORE_KEYS
+                        .on(cluster)
+                        .with("--to-snapshot", "ID", "--prefix", "", "--changed-after", restored)
+                        .comment("lists those writes; --into restores them");
+        return rescue.then(store).then(list);
+    }
+
     /// Returns whether Quorate can replace the data of this installation, if the spec has its
     /// hosts.
     public boolean restorableOnHosts() {

@@ -36,6 +36,7 @@ public record ClusterRecord(
     /// @param source for an undo or a quorum recovery, the state that it restores
     /// @param mismatch how the restored members differ from the snapshot, if the verification has
     ///   found a difference
+    /// @param unfenced the hosts whose old members may have served clients after the plan was made
     public record InPlace(
             Instant at,
             Request request,
@@ -45,7 +46,8 @@ public record ClusterRecord(
             long served,
             Previous previous,
             Optional<Previous> source,
-            Optional<String> mismatch) {
+            Optional<String> mismatch,
+            Optional<List<String>> unfenced) {
         /// Creates a replacement that has not been verified.
         public InPlace(
                 Instant at,
@@ -65,6 +67,7 @@ public record ClusterRecord(
                     served,
                     previous,
                     source,
+                    Optional.empty(),
                     Optional.empty());
         }
 
@@ -78,7 +81,25 @@ public record ClusterRecord(
                     served,
                     previous,
                     source,
-                    Optional.of(difference));
+                    Optional.of(difference),
+                    unfenced);
+        }
+
+        public InPlace withUnfenced(List<String> hosts) {
+            if (hosts.isEmpty()) {
+                return this;
+            }
+            return new InPlace(
+                    at,
+                    request,
+                    command,
+                    placements,
+                    revision,
+                    served,
+                    previous,
+                    source,
+                    mismatch,
+                    Optional.of(List.copyOf(hosts)));
         }
     }
 

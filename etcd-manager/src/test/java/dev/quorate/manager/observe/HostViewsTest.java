@@ -25,8 +25,7 @@ class HostViewsTest {
                 OptionalLong.empty(),
                 Optional.empty(),
                 "",
-                false,
-                Optional.empty());
+                false);
     }
 
     @Test

@@ -47,7 +47,8 @@ class ServerInspectionsTest {
                         Optional.empty(),
                         "",
                         false,
-                        Optional.of(new HostFacts.Unit(restarts, List.of(), 1)));
+                        Optional.of(new HostFacts.Unit(restarts, List.of(), 1)),
+                        List.of());
         inspections.put(HOST, facts, new ProbeResult.NoResponse("refused"), Instant.EPOCH);
         return inspections.recentRestarts(HOST);
     }

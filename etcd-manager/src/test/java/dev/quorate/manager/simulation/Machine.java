@@ -7,6 +7,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -19,6 +20,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// A host for one member, with its identity record, disk and process.
@@ -155,22 +157,33 @@ final class Machine {
         var visible = Optional.ofNullable(data).filter(_ -> world.now() >= dataVisibleAt);
         var young = process == null || world.now() < startedAt + STARTUP_PERIOD;
         return new HostFacts(
-                record == null ? new MemberRecord.Absent() : new MemberRecord.Present(record),
-                process == null
-                        ? new MemberProcess.None()
-                        : new MemberProcess.Running(pid, processStartedAt, commandLine),
-                visible.isEmpty() ? HostFacts.Data.NONE : HostFacts.Data.PRESENT,
-                fullDisks > 0 ? 0 : 1L << 40,
-                List.of(),
-                process == null ? failure : MemberFailure.NONE,
-                visible.isPresent() && young
-                        ? OptionalLong.of(visible.get().lastIndex())
-                        : OptionalLong.empty(),
-                visible.map(there -> new Writer(new MemberId(there.memberId()), there.clusterId())),
-                onAnotherVolume()
-                        ? "the data was on a different device when the member joined"
-                        : "",
-                false);
+                        record == null
+                                ? new MemberRecord.Absent()
+                                : new MemberRecord.Present(record),
+                        process == null
+                                ? new MemberProcess.None()
+                                : new MemberProcess.Running(pid, processStartedAt, commandLine),
+                        visible.isEmpty() ? HostFacts.Data.NONE : HostFacts.Data.PRESENT,
+                        fullDisks > 0 ? 0 : 1L << 40,
+                        List.of(),
+                        process == null ? failure : MemberFailure.NONE,
+                        visible.isPresent() && young
+                                ? OptionalLong.of(visible.get().lastIndex())
+                                : OptionalLong.empty(),
+                        visible.map(there ->
+                                new Writer(new MemberId(there.memberId()), there.clusterId())),
+                        onAnotherVolume()
+                                ? "the data was on a different device when the member joined"
+                                : "",
+                        false)
+                .withReturned(returned());
+    }
+
+    private List<String> returned() {
+        return IntStream.range(0, quarantined.size())
+                .filter(i -> QuarantineName.isReturned(quarantined.get(i).reason()))
+                .mapToObj(Integer::toString)
+                .toList();
     }
 
     /// Records a successful start of etcd.

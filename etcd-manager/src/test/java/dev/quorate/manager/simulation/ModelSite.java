@@ -222,6 +222,36 @@ public final class ModelSite implements AutoCloseable {
         return () -> cut.accept(-1);
     }
 
+    /// Separates these hosts from the others, but not from each other, and returns the action that
+    /// ends that.
+    public Runnable partition(List<Integer> side) {
+        IntConsumer cut =
+                by -> {
+                    for (int host : side) {
+                        for (Machine other : world.machines()) {
+                            if (!side.contains(other.index() + 1)) {
+                                world.network().cutPeers(host - 1, other.index(), by);
+                                world.network().cutPeers(other.index(), host - 1, by);
+                            }
+                        }
+                    }
+                    world.markActive();
+                };
+        cut.accept(1);
+        return () -> cut.accept(-1);
+    }
+
+    /// Keeps the manager from reaching a host and its member, and returns the action that ends
+    /// that.
+    public Runnable hideHost(int host) {
+        Runnable client = cutFromManager(host);
+        world.network().cutManagement(host - 1, 1);
+        return () -> {
+            client.run();
+            world.network().cutManagement(host - 1, -1);
+        };
+    }
+
     /// Takes an image of every running member, and returns the action that boots them from it.
     public Runnable takeDiskImages() {
         List<Machine> running =

@@ -14,7 +14,9 @@ import java.util.Optional;
 ///
 /// @param keyspace the keyspace at that revision
 /// @param loaded the keys, if they are in memory
-public record BackupKeys(Rebuild keyspace, KeyScope scope, Optional<List<BackupKey>> loaded) {
+/// @param changedAfter leaves out the keys that were last written at or before this revision
+public record BackupKeys(
+        Rebuild keyspace, KeyScope scope, Optional<List<BackupKey>> loaded, long changedAfter) {
     /// Counts encoded bytes. A short key takes several times as much heap.
     private static final long LOADED_BYTES_MAX = 4 << 20;
 
@@ -24,7 +26,11 @@ public record BackupKeys(Rebuild keyspace, KeyScope scope, Optional<List<BackupK
     }
 
     public BackupKeys(Rebuild keyspace, KeyScope scope) {
-        this(keyspace, scope, Optional.empty());
+        this(keyspace, scope, Optional.empty(), 0);
+    }
+
+    public BackupKeys onlyChangedAfter(long revision) {
+        return new BackupKeys(keyspace, scope, loaded, revision);
     }
 
     /// Loads a small scope in one pass over the history. Otherwise each iteration takes two passes,
@@ -50,20 +56,22 @@ public record BackupKeys(Rebuild keyspace, KeyScope scope, Optional<List<BackupK
                 });
         return room[0] < 0
                 ? new BackupKeys(keyspace, scope)
-                : new BackupKeys(keyspace, scope, Optional.of(List.copyOf(live.values())));
+                : new BackupKeys(keyspace, scope, Optional.of(List.copyOf(live.values())), 0);
     }
 
     /// Visits the keys in order of modification revision.
     public void forEach(Visitor visitor) throws IOException, InterruptedException {
         if (loaded.isPresent()) {
             for (var key : loaded.get()) {
-                visitor.visit(key);
+                if (key.modRevision() > changedAfter) {
+                    visitor.visit(key);
+                }
             }
             return;
         }
         keyspace.forEachLive(entry -> {
             var key = entry.key();
-            if (scope.contains(key)) {
+            if (scope.contains(key) && entry.modRevision() > changedAfter) {
                 visitor.visit(of(key, entry));
             }
         });

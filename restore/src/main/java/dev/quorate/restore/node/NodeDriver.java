@@ -23,6 +23,7 @@ import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -139,6 +140,7 @@ public final class NodeDriver implements InPlaceDriver {
                             .formatted(
                                     Text.printable(String.join(", ", omitted)),
                                     Text.count(nodes.usable().size(), "member")));
+            notes.add(InPlaceHosts.RISK);
         }
         if (start.equals(START_UNITS) && nodes.ownersToken(nodes.usable()).isEmpty()) {
             notes.add(

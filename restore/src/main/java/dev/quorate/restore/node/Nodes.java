@@ -253,7 +253,7 @@ public record Nodes(
                     first.remedy()
                             .then(
                                     Remedy.check(
-                                            "if these are lost for good: %s. Check that they are off and cannot return with their data, and only then run:"
+                                            "if these are lost for good: %s. To avoid a split brain, check that they are off and cannot return with their data, and only then run:"
                                                     .formatted(
                                                             Text.printable(
                                                                     String.join(

@@ -6,6 +6,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
@@ -95,6 +96,10 @@ record OwnerCommands(Nodes nodes) {
                                                     left.stream()
                                                             .map(HostSpec::name)
                                                             .collect(Collectors.joining(", ")))));
+            commands.add(
+                    ExternalSpec.saveReturnedWrites(
+                            nodes.cluster().name(),
+                            nodes.cluster().record().inPlace().orElseThrow().revision()));
             commands.add(
                     addBack(
                             external.installation(),

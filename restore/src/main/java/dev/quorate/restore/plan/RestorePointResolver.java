@@ -165,6 +165,14 @@ public record RestorePointResolver(
 
     private Resolution revision(RestoreTarget.Revision target) throws IOException {
         var revision = target.revision();
+        // A suggested command names its point like this, and an import is in no recovery window.
+        for (Backup backup : catalog.backups().backups()) {
+            if (backup.lineage().imported()
+                    && target.lineage().equals(Optional.of(backup.lineage()))
+                    && backup.manifest().revision() == revision) {
+                return whole(target, new BackupFilter(catalog).named(backup.id().toString()));
+            }
+        }
         var ranges = catalog.window();
         var lineages =
                 catalog.lineages().stream()

@@ -61,7 +61,7 @@ public final class KeyIndex implements AutoCloseable {
     /// Write-only. Prevents the JIT compiler from eliminating the prefetching reads.
     long touched;
 
-    KeyIndex(long seed) {
+    public KeyIndex(long seed) {
         this(seed, (_, _) -> {});
     }
 

@@ -70,7 +70,7 @@ public record BackupScope(
         return at(stores, cluster, Optional.empty());
     }
 
-    static BackupScope at(StoreOpener stores, Cluster cluster, Optional<StoreAddress> given)
+    public static BackupScope at(StoreOpener stores, Cluster cluster, Optional<StoreAddress> given)
             throws IOException {
         var opened = ClusterStore.open(stores, cluster, given);
         return new BackupScope(

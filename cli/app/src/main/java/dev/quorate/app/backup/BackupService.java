@@ -18,6 +18,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.HistoryFindings;
@@ -26,6 +27,7 @@ import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -256,6 +258,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
     public HoldState release(String id) throws IOException {
         var cluster = scope.requireOwnership();
         var backup = scope.find(id);
+        requireDecided(cluster, backup);
         var held = scope.repository().release(backup.manifest());
         if (scope.secondary().isPresent() && scope.isConfiguredStore()) {
             try (var secondary = ClusterStore.open(scope.stores(), cluster, scope.secondary())) {
@@ -272,6 +275,21 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             }
         }
         return new HoldState(backup.id().toString(), false, held);
+    }
+
+    private void requireDecided(Cluster cluster, Backup backup) throws IOException {
+        Optional<RetentionHold.SplitBrain> writes =
+                scope.repository()
+                        .splitBrain(backup.manifest(), cluster.pki().signer().verifyingKey());
+        // The decision is recorded only in the configured store.
+        if (writes.isPresent() && !writes.get().accepted() && scope.isConfiguredStore()) {
+            throw ErrorCode.SPLIT_BRAIN_UNDECIDED.error(
+                    "cannot release backup %s: it has the writes of a split brain, %s"
+                            .formatted(backup.id(), writes.get().describe()),
+                    "The backup is still held.",
+                    new ReturnedCopies.Saved(backup.id().toString(), writes.get())
+                            .remedy(cluster.name()));
+        }
     }
 
     /// Returns the revisions that can be restored from the store.

@@ -13,6 +13,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.OperationReport;
 import dev.quorate.manager.host.ssh.SshException;
@@ -232,9 +233,14 @@ public record ChangeService(
             return;
         }
         var view = cluster.observe(Cluster.PROBE_TIMEOUT);
+        ReturnedCopies returned = ReturnedCopies.read(cluster.state(), view);
         var hosts = new ArrayList<HostSpec>();
         for (var at : view.hosts()) {
-            if (!at.spec().draining() || MemberHosts.mayHaveMember(view, at)) {
+            boolean unexamined =
+                    at.diagnostics().returned().stream()
+                            .anyMatch(name ->
+                                    returned.isPending(ReturnedCopies.name(at.name(), name)));
+            if (!at.spec().draining() || unexamined || MemberHosts.mayHaveMember(view, at)) {
                 hosts.add(at.spec());
             } else {
                 progress.remark(

@@ -5,7 +5,9 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.spec.HostSpec;
@@ -75,7 +77,41 @@ public record QuarantineService(InstantSource clock) {
                                         "cluster \"%s\" has no host \"%s\""
                                                 .formatted(cluster.name(), host),
                                         Subcommand.MEMBER_QUARANTINE_LIST.on(cluster.name())));
+        requireDecided(cluster, host, name);
         return new PurgePlan(cluster, found, name);
+    }
+
+    /// Refuses data that may have writes of a split brain, until the operator has decided about
+    /// them.
+    private static void requireDecided(Cluster cluster, String host, String name)
+            throws IOException {
+        ReturnedCopies known = ReturnedCopies.read(cluster.state());
+        String copy = ReturnedCopies.name(host, name);
+        for (ReturnedCopies.Saved saved : known.undecided()) {
+            if (saved.writes().copies().contains(copy)) {
+                throw ErrorCode.SPLIT_BRAIN_UNDECIDED.error(
+                        "cannot purge %s on %s: it has the writes of a split brain, %s"
+                                .formatted(name, host, saved.writes().describe()),
+                        "Nothing was deleted.",
+                        saved.remedy(cluster.name()));
+            }
+        }
+        boolean returned =
+                cluster.record().inPlace().isPresent()
+                        && QuarantineName.parse(name)
+                                .filter(parsed -> QuarantineName.isReturned(parsed.reason()))
+                                .isPresent();
+        if (known.isPending(copy) || (returned && !known.isExamined(copy))) {
+            throw ErrorCode.SPLIT_BRAIN_UNDECIDED.error(
+                    "cannot purge %s on %s: it may have the only copy of the writes of a split brain"
+                            .formatted(name, host),
+                    "Nothing was deleted.",
+                    ReturnedCopies.examine(cluster.name())
+                            .or(
+                                    Subcommand.BACKUP_ACCEPT_LOSS
+                                            .on(cluster.name())
+                                            .comment("give up data that cannot be read")));
+        }
     }
 
     /// Returns whether the data was quarantined less than a day ago.

@@ -9,6 +9,7 @@ import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.Cluster;
@@ -48,6 +49,7 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
             var all = StoredHistory.read(opened.repository(), opened.log(cluster), key);
             var own = new OwnHistory(cluster.state(), opened.address().identity());
             HistoryFindings.update(own, all, listedAt, cluster.clock());
+            ReturnedCopies.learn(cluster.state(), opened.repository(), all.backups(), key);
             var history = Branches.of(all).seenFrom(own.lastLineage());
             var catalog = history.backups();
             var log = history.log();

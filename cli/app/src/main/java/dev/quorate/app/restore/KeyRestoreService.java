@@ -38,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -48,6 +49,11 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
     /// The selected keys. Closing removes the downloaded files.
     public record Selection(RestorePoint point, BackupKeys keys, StagedInputs inputs)
             implements AutoCloseable {
+        /// Returns the keys that were last written after a revision. Close only the result.
+        public Selection changedAfter(long revision) {
+            return new Selection(point, keys.onlyChangedAfter(revision), inputs);
+        }
+
         /// Reads the selected keys one at a time.
         public void forEach(BackupKeys.Visitor visitor) throws IOException, InterruptedException {
             keys.forEach(visitor);
@@ -170,6 +176,10 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
             throws IOException, InterruptedException {
         var keys = selection.keys();
         var point = selection.point();
+        var arguments = new ArrayList<>(accessArguments);
+        if (keys.changedAfter() > 0) {
+            arguments.addAll(List.of("--changed-after", Long.toString(keys.changedAfter())));
+        }
         var journal =
                 new KeyRestoreJournal(
                         scope.name(),
@@ -177,7 +187,7 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
                         point.revision(),
                         point.lineage(),
                         policy,
-                        accessArguments,
+                        arguments,
                         clock);
         return connect(
                 cluster,

@@ -161,7 +161,7 @@ public record SnapshotFileService(
     /// Adds a file to a cluster's repository and holds it. The cluster is not contacted.
     ///
     /// @param lockTimeout how long to wait for another backup operation
-    public Imported importInto(
+    public static Imported importInto(
             BackupScope scope,
             Path file,
             Caller caller,
@@ -193,7 +193,7 @@ public record SnapshotFileService(
                                             snapshot.withTrailer(temporary),
                                             draft,
                                             signer,
-                                            new Context(lock::check, clock, transfer));
+                                            new Context(lock::check, cluster.clock(), transfer));
             scope.repository().hold(manifest, "imported from " + draft.source().name(), signer);
             var backup =
                     new Backup(

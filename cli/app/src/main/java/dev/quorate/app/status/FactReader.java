@@ -19,6 +19,7 @@ import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
@@ -109,7 +110,7 @@ public record FactReader(
                         probe.certificates(), rotation(spec), outdatedStateCommand(spec)),
                 new ClusterFacts.StoreFacts(
                         storeProbe, inventory(spec), LatestBackup.read(state), escrow(spec)),
-                history(),
+                history(probe.view()),
                 manager(spec),
                 probe.checks(),
                 diagnosis);
@@ -238,14 +239,15 @@ public record FactReader(
         }
     }
 
-    private ClusterFacts.HistoryFacts history() throws IOException {
+    private ClusterFacts.HistoryFacts history(ClusterView view) throws IOException {
         Optional<HistoryFindings> findings = HistoryFindings.read(state);
         return new ClusterFacts.HistoryFacts(
                 CurrentLineage.read(state),
                 ArchiveWatermark.read(state),
                 findings.map(HistoryFindings::branches).orElse(List.of()),
                 findings.isPresent() ? findings.get().openMismatches(state) : List.of(),
-                DataComparison.file(state).readIfValid());
+                DataComparison.file(state).readIfValid(),
+                ReturnedCopies.read(state, view));
     }
 
     private ClusterFacts.ManagerFacts manager(ClusterSpec spec) throws IOException {

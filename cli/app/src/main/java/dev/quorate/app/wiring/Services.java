@@ -44,6 +44,7 @@ import dev.quorate.app.recovery.ManagerRecovery;
 import dev.quorate.app.recovery.QuorumRecovery;
 import dev.quorate.app.recovery.QuorumStarter;
 import dev.quorate.app.recovery.SourcePlanner;
+import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.app.restore.KeyRestoreService;
@@ -312,6 +313,13 @@ public final class Services {
 
     public SnapshotFileService snapshotFiles() {
         return new SnapshotFileService(clusters, ports.installer(), machine(), clock());
+    }
+
+    public SplitBrainService splitBrains(ProgressListener progress) {
+        return new SplitBrainService(
+                ports.connector(),
+                ports.stores(),
+                version -> ports.installer().binaries(version, progress));
     }
 
     public StateService state() {

@@ -70,22 +70,24 @@ public final class LocalHost implements Hosts {
         var record = IdentityFile.read(paths.identityRecord());
         var data = DataDirInspector.of(paths.member());
         return new HostFacts(
-                record,
-                process,
-                data,
-                freeBytes(paths.dataDir()),
-                log.subList(Math.max(0, log.size() - HostFacts.LOG_LINES), log.size()),
-                FailureClassifier.classify(log),
-                data == HostFacts.Data.PRESENT && !isPastStartup(process)
-                        ? lastIndex(paths, process)
-                        : OptionalLong.empty(),
-                data == HostFacts.Data.PRESENT ? writer(paths) : Optional.empty(),
-                record instanceof MemberRecord.Present(var identity)
-                        ? otherVolume(paths, identity)
-                        : "",
-                process instanceof HostFacts.MemberProcess.None
-                        && !(record instanceof MemberRecord.Absent)
-                        && readOnly(paths));
+                        record,
+                        process,
+                        data,
+                        freeBytes(paths.dataDir()),
+                        log.subList(Math.max(0, log.size() - HostFacts.LOG_LINES), log.size()),
+                        FailureClassifier.classify(log),
+                        data == HostFacts.Data.PRESENT && !isPastStartup(process)
+                                ? lastIndex(paths, process)
+                                : OptionalLong.empty(),
+                        data == HostFacts.Data.PRESENT ? writer(paths) : Optional.empty(),
+                        record instanceof MemberRecord.Present(var identity)
+                                ? otherVolume(paths, identity)
+                                : "",
+                        process instanceof HostFacts.MemberProcess.None
+                                && !(record instanceof MemberRecord.Absent)
+                                && readOnly(paths))
+                .withReturned(
+                        data == HostFacts.Data.UNREADABLE ? List.of() : Quarantine.returned(paths));
     }
 
     /// An unreadable WAL does not mean that the host is lost. etcd reports the problem when it

@@ -17,6 +17,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -170,6 +171,19 @@ final class Quarantine {
         Files.createDirectory(directory, DurableFiles.OWNER_DIRECTORY);
         DurableFiles.syncParent(directory);
         return directory;
+    }
+
+    /// Returns the names for [HostFacts#returned].
+    static List<String> returned(MemberPaths paths) throws IOException {
+        try {
+            return directories(paths).stream()
+                    .flatMap(directory -> nameOf(directory).stream())
+                    .filter(name -> QuarantineName.isReturned(name.reason()))
+                    .map(QuarantineName::toString)
+                    .toList();
+        } catch (NoSuchFileException deleted) {
+            return List.of();
+        }
     }
 
     private static List<Path> directories(MemberPaths paths) throws IOException {

@@ -8,6 +8,7 @@ import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityFormat;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.WalReader;
 import dev.quorate.manager.spec.HostSpec;
 
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /// Interprets the output of `inspect` in `read.sh`.
 record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> values) {
@@ -74,7 +76,8 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
                                 || free < HostFacts.QUARANTINE_BYTES_MIN),
                 Optional.of(
                         new HostFacts.Unit(
-                                (int) number("NRestarts"), drift(!stopped), number("epoch"))));
+                                (int) number("NRestarts"), drift(!stopped), number("epoch"))),
+                returned());
     }
 
     MemberRecord record() {
@@ -85,6 +88,12 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
 
     Device device() {
         return new Device(number("device"));
+    }
+
+    private List<String> returned() {
+        return Stream.of(value("returned").split(" ", -1))
+                .filter(name -> QuarantineName.parse(name).isPresent())
+                .toList();
     }
 
     String value(String key) {

@@ -27,8 +27,15 @@ public sealed interface Intent {
     }
 
     /// Bootstraps a cluster from restored data.
+    ///
+    /// @param unfenced the hosts whose old members may have served clients after the plan was made
     @JsonTypeName("Restore")
-    record Restore(String incarnation, List<Placement> placements) implements Intent {
+    record Restore(String incarnation, List<Placement> placements, Optional<List<String>> unfenced)
+            implements Intent {
+        public Restore(String incarnation, List<Placement> placements) {
+            this(incarnation, placements, Optional.empty());
+        }
+
         public Restore {
             placements = List.copyOf(placements);
         }
@@ -151,7 +158,7 @@ public sealed interface Intent {
     default List<Placement> initialMembers() {
         return switch (this) {
             case Create(var _, var placements) -> placements;
-            case Restore(var _, var placements) -> placements;
+            case Restore(var _, var placements, var _) -> placements;
             case Reconcile _,
                     Repair _,
                     Replace _,

@@ -87,6 +87,10 @@ public sealed interface PlanStep {
     record QuarantineData(String host, String member, String reason) implements PlanStep {
         /// The reason for data that an in-place restore has replaced.
         public static final String BEFORE_RESTORE = "before-restore";
+
+        /// The reason for such data if the restore could not stop its member, which may have
+        /// accepted more writes.
+        public static final String RETURNED = BEFORE_RESTORE + "-returned";
     }
 
     /// A step that changes certificates, but no process and no member.

@@ -39,6 +39,13 @@ inspect() {
         *) found=UNREADABLE ;;
     esac
     echo "data=$found"
+    returned=
+    for directory in "$data"/quarantine-*Z-before-restore-returned*; do
+        # etcd's user can choose these names, and a line break would add a fact.
+        case ${directory##*/} in *[!0-9A-Za-z-]*) continue ;; esac
+        [ ! -d "$directory" ] || [ -L "$directory" ] || returned="$returned ${directory##*/}"
+    done
+    echo "returned=$returned"
     near=$data
     until [ -e "$near/" ]; do near=${near%/*}; done
     stat -c device=%d "$near/"

@@ -6,6 +6,7 @@ import dev.quorate.backup.history.HistoryFindings.BranchSummary;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.certs.CertificateStatus.Usable;
@@ -68,7 +69,8 @@ public record ClusterFacts(
             Optional<ArchiveWatermark> archived,
             List<BranchSummary> branches,
             List<HistoryFindings.Mismatch> mismatches,
-            Optional<DataComparison> comparison) {
+            Optional<DataComparison> comparison,
+            ReturnedCopies returned) {
         public HistoryFacts {
             branches = List.copyOf(branches);
             mismatches = List.copyOf(mismatches);

@@ -244,16 +244,12 @@ public record Incident(
                             .map(Answered::member)
                             .distinct()
                             .count();
-            // From the minority's side, a partition looks like the loss of the majority.
-            var unreachable =
-                    MemberStatus.of(view, Set.of()).stream()
-                            .filter(member -> member.state() == MemberStatus.State.UNREACHABLE)
-                            .count();
-            return "writes and linearizable reads fail"
-                    + (unreachable >= view.quorum().required()
-                            ? ", unless the unreachable members still serve clients behind a"
+            String writes =
+                    MemberStatus.quorumMayBeHidden(view)
+                            ? "unknown: the unreachable members may still serve clients behind a"
                                     + " network partition"
-                            : "")
+                            : "writes and linearizable reads fail";
+            return writes
                     + (reading == 0
                             ? ""
                             : "; %s serializable reads, which may be stale"

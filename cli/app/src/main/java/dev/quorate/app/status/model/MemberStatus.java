@@ -138,6 +138,19 @@ public record MemberStatus(
                         .map(start -> Duration.between(start, view.at())));
     }
 
+    /// Returns whether the members that this machine cannot reach are enough for a quorum. From the
+    /// minority's side, a partition looks like the loss of the majority.
+    public static boolean quorumMayBeHidden(ClusterView view) {
+        if (view.membership().isEmpty()) {
+            return view.hosts().stream().anyMatch(host -> !host.reachable());
+        }
+        long unreachable =
+                of(view, Set.of()).stream()
+                        .filter(member -> member.state() == State.UNREACHABLE)
+                        .count();
+        return unreachable >= view.quorum().required();
+    }
+
     private static String role(MemberView member, ClusterView view) {
         if (member.member().learner()) {
             return "learner";

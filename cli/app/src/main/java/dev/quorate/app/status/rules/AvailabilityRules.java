@@ -5,6 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
@@ -18,11 +19,13 @@ final class AvailabilityRules {
     static final List<Rule> ALL =
             List.of(Rule.single(AvailabilityRules::outage), AvailabilityRules::alarms);
 
+    private static final String NO_LIST = "no member returned the member list";
+
     private AvailabilityRules() {}
 
     static Optional<Condition> outage(ClusterFacts facts) {
         ClusterView view = facts.view();
-        String noList = "no member returned the member list";
+
         Optional<Condition> outage =
                 switch (Availability.of(facts)) {
                     case AVAILABLE, UNOBSERVED -> Optional.empty();
@@ -35,21 +38,27 @@ final class AvailabilityRules {
                                                             + refusal.reason()));
                     case NO_RESPONSE ->
                             Optional.of(Condition.of(Reason.UNREACHABLE, silence(view)));
-                    case NO_MEMBER_LIST -> Optional.of(Condition.of(Reason.UNREACHABLE, noList));
+                    case NO_MEMBER_LIST -> Optional.of(Condition.of(Reason.UNREACHABLE, NO_LIST));
                     case QUORUM_LOST ->
-                            Optional.of(
-                                    Condition.of(
-                                            Reason.QUORUM_LOST,
-                                            view.membership().isEmpty()
-                                                    ? noList
-                                                    : "quorum is lost"));
+                            Optional.of(Condition.of(Reason.QUORUM_LOST, noQuorum(view)));
                 };
         return outage.map(found -> found.withRemedy(MemberRemedies.forCluster(facts)));
+    }
+
+    private static String noQuorum(ClusterView view) {
+        if (MemberStatus.quorumMayBeHidden(view)) {
+            return "quorum cannot be confirmed";
+        }
+        return view.membership().isEmpty() ? NO_LIST : "quorum is lost";
     }
 
     private static String silence(ClusterView view) {
         if (view.hosts().stream().anyMatch(HostView::superseded)) {
             return "no restored member is responding";
+        }
+        if (view.hosts().stream().anyMatch(HostView::reachable)
+                && MemberStatus.quorumMayBeHidden(view)) {
+            return "quorum cannot be confirmed: no member responds to this machine";
         }
         return "no member is responding" + view.endpointProblem();
     }

@@ -14,12 +14,14 @@ import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.CurrentLineage.Point;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.Capability;
 
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -29,6 +31,8 @@ final class IntegrityRules {
     static final List<Rule> ALL =
             List.of(
                     Rule.single(IntegrityRules::membersDiffer),
+                    Rule.single(IntegrityRules::splitBrain),
+                    Rule.single(IntegrityRules::oldDataUnexamined),
                     Rule.single(IntegrityRules::forked),
                     Rule.single(IntegrityRules::archiveMismatch),
                     Rule.single(IntegrityRules::historyLost),
@@ -71,6 +75,53 @@ final class IntegrityRules {
                                 Reason.DATA_MISMATCH,
                                 message.formatted(String.join(", ", members), last.revision()))
                         .withRemedy(remedy));
+    }
+
+    static Optional<Condition> splitBrain(ClusterFacts facts) {
+        ReturnedCopies returned = facts.history().returned();
+        var missing = new LinkedHashSet<String>();
+        Remedy remedy = Remedy.NONE;
+        for (ReturnedCopies.Pending copy : returned.pending()) {
+            if (copy.found().isPresent()) {
+                missing.add(copy.describe());
+                remedy = ReturnedCopies.examine(facts.name());
+            }
+        }
+        for (ReturnedCopies.Saved saved : returned.undecided()) {
+            missing.add(saved.describe());
+            // One decision covers all of them, so it comes last.
+            remedy =
+                    remedy.without(step -> step.runs(Subcommand.BACKUP_ACCEPT_LOSS))
+                            .then(saved.remedy(facts.name()));
+        }
+        if (missing.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(Reason.SPLIT_BRAIN, String.join("; ", missing)).withRemedy(remedy));
+    }
+
+    static Optional<Condition> oldDataUnexamined(ClusterFacts facts) {
+        List<ReturnedCopies.Pending> copies =
+                facts.history().returned().pending().stream()
+                        .filter(copy -> copy.found().isEmpty())
+                        .toList();
+        if (copies.isEmpty()) {
+            return Optional.empty();
+        }
+        Remedy remedy = ReturnedCopies.examine(facts.name());
+        if (copies.stream().anyMatch(copy -> copy.problem().isPresent())) {
+            remedy =
+                    remedy.or(
+                            Subcommand.BACKUP_ACCEPT_LOSS
+                                    .on(facts.name())
+                                    .comment("give up data that cannot be read"));
+        }
+        String message =
+                copies.stream()
+                        .map(ReturnedCopies.Pending::describe)
+                        .collect(Collectors.joining("; "));
+        return Optional.of(Condition.of(Reason.OLD_DATA_UNEXAMINED, message).withRemedy(remedy));
     }
 
     static Optional<Condition> forked(ClusterFacts facts) {

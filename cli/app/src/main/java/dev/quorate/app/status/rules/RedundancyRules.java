@@ -15,7 +15,9 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.ClusterRecord;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -116,6 +118,19 @@ final class RedundancyRules {
                         Condition.of(Reason.MEMBER_UNHEALTHY, host, "etcd at " + reason)
                                 .withRemedy(Remedy.shell("sudo " + stop).comment("on " + host)));
             }
+        }
+        if (!conditions.isEmpty()) {
+            // These steps follow the stop of every node.
+            long restored =
+                    facts.record().inPlace().map(ClusterRecord.InPlace::revision).orElse(0L);
+            Condition last = conditions.removeLast();
+            conditions.add(
+                    last.withRemedy(
+                            last.remedy()
+                                    .orElseThrow()
+                                    .then(
+                                            ExternalSpec.saveReturnedWrites(
+                                                    facts.name(), restored))));
         }
         return conditions;
     }

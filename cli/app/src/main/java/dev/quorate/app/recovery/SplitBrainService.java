@@ -1,0 +1,124 @@
+package dev.quorate.app.recovery;
+
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.RetentionHold.SplitBrain;
+import dev.quorate.backup.status.ReturnedCopies;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.LockManager.Role;
+/// Saves the writes of a split brain, and records the operator's decision about them.
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+
+public record SplitBrainService(
+        ClusterConnector connector, StoreOpener stores, ClusterReconciler.Binaries binaries) {
+    /// How long a backup or another examination may take.
+    static final Duration LOCK_TIMEOUT = Duration.ofMinutes(10);
+
+    /// Returns what is known now, and changes nothing.
+    public ReturnedCopies find(Cluster cluster) throws IOException, InterruptedException {
+        if (!cluster.can(Capability.PROVISION) || cluster.record().inPlace().isEmpty()) {
+            return ReturnedCopies.read(cluster.state());
+        }
+        return ReturnedCopies.read(cluster.state(), cluster.observe(Cluster.PROBE_TIMEOUT));
+    }
+
+    /// Runs an [OldDataExamination] if one is due. It does not take the operation lock, so it never
+    /// delays a repair or the stop of another old member.
+    ///
+    /// @return what is known afterward, including the causes of failures
+    public ReturnedCopies examine(Cluster cluster, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (!find(cluster).pending().isEmpty()) {
+            try (var _ =
+                    cluster.lock(
+                            Role.VERIFY, "examination of old data", caller.user(), LOCK_TIMEOUT)) {
+                new OldDataExamination(
+                                this,
+                                cluster,
+                                cluster.observe(Cluster.PROBE_TIMEOUT),
+                                caller,
+                                progress)
+                        .run();
+            }
+        }
+        return ReturnedCopies.read(cluster.state());
+    }
+
+    /// Ends the reports that the operator has seen. The backups stay held.
+    public void accept(Cluster cluster, ReturnedCopies shown, Caller caller)
+            throws IOException, InterruptedException {
+        for (ReturnedCopies.Saved saved : shown.undecided()) {
+            SplitBrain accepted = saved.writes().asAccepted();
+            try (BackupScope scope = openStore(cluster)) {
+                for (Backup backup : scope.catalog().backups()) {
+                    if (backup.complete()
+                            && backup.id().toString().equals(saved.backup())
+                            && backup.signatureStatus().isSignedBy(scope.requireSigner())) {
+                        hold(scope, backup, accepted);
+                    }
+                }
+            }
+            // The backup may have been deleted outside Quorate.
+            ReturnedCopies.update(
+                    cluster.state(),
+                    known -> known.with(new ReturnedCopies.Saved(saved.backup(), accepted)));
+        }
+        ReturnedCopies.update(
+                cluster.state(),
+                known ->
+                        known.withSettled(
+                                shown.pending().stream()
+                                        .map(ReturnedCopies.Pending::copy)
+                                        .toList()));
+        for (String text : shown.describeOpen()) {
+            cluster.state()
+                    .append(
+                            ClusterEvent.of(
+                                    cluster.clock().instant(),
+                                    "lineage",
+                                    "loss accepted: " + text,
+                                    caller.user()));
+        }
+    }
+
+    /// Records a split brain in the store, and then in the state.
+    static void hold(BackupScope scope, Backup backup, SplitBrain writes)
+            throws IOException, InterruptedException {
+        Cluster cluster = scope.requireOwnership();
+        SplitBrain all =
+                scope.repository()
+                        .splitBrain(backup.manifest(), scope.requireSigner())
+                        .map(earlier -> earlier.and(writes))
+                        .orElse(writes);
+        scope.repository()
+                .hold(
+                        backup.manifest(),
+                        "the writes of a split brain",
+                        Optional.of(all),
+                        cluster.pki().signer());
+        ReturnedCopies.update(
+                cluster.state(),
+                known -> known.with(new ReturnedCopies.Saved(backup.id().toString(), all)));
+    }
+
+    /// Opens the cluster again, because a scope closes its cluster.
+    BackupScope openStore(Cluster cluster) throws IOException {
+        Cluster own = connector.open(cluster.managerState(), cluster.state());
+        try {
+            return BackupScope.at(stores, own, Optional.empty());
+        } catch (IOException | RuntimeException failed) {
+            own.close();
+            throw failed;
+        }
+    }
+}
