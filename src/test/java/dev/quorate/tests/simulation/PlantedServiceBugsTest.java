@@ -33,6 +33,12 @@ class PlantedServiceBugsTest {
     static final List<Bug> BUGS =
             List.of(
                     new Bug(
+                            "recovery/OldDataExamination",
+                            "Math.min(common, source.get())",
+                            "source.get()",
+                            SplitBrainScenariosTest.class,
+                            "findsWritesWhoseRevisionsTheSourceUsedForOtherRequests"),
+                    new Bug(
                             "recovery/InPlaceRun",
                             "served && QuorumStarter.hasQuorum(view)",
                             "false",

@@ -95,7 +95,11 @@ class SystemdRecoveryIT extends SystemdScenario {
         assertThat(status.out())
                 .contains("1/1 healthy")
                 .containsIgnoringWhitespaces("data from before the recovery");
-        assertThat(status.err()).contains("sudo systemctl disable --now etcd.service");
+        assertThat(status.err())
+                .contains(
+                        "sudo systemctl disable --now etcd.service",
+                        "quorate dr rescue DATA_DIR",
+                        "quorate backup import split-brain.db -c prod");
 
         // A later restore must not return to the IDs that the old members know.
         run(LATEST).expect(0);

@@ -12,12 +12,14 @@ import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts.Data;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord.State;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.HostSpec;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
+import java.util.List;
 
 /// The behavior that the planner relies on, which the local host, SSH and the simulation's model
 /// must share.
@@ -120,6 +122,19 @@ public abstract class HostContract {
         assertThat(hosts().quarantine(host(), "removed")).isEmpty();
         assertEmpty();
         startNewMember();
+    }
+
+    @Test
+    void inspectionShowsOnlyTheQuarantinedDataOfReturnedMembers() throws Exception {
+        for (String reason :
+                List.of(PlanStep.QuarantineData.BEFORE_RESTORE, PlanStep.QuarantineData.RETURNED)) {
+            startNewMember();
+            hosts().stop(host(), TIMEOUT);
+            assertThat(hosts().quarantine(host(), reason)).isPresent();
+        }
+
+        assertThat(facts().returned())
+                .containsExactly(hosts().listQuarantined(host()).getLast().name());
     }
 
     protected final HostFacts facts() throws Exception {
