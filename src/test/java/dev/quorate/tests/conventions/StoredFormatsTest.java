@@ -55,6 +55,7 @@ class StoredFormatsTest {
                     "manager.state.directory.ClaimState$Published",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
+                    "backup.status.ReturnedCopies",
                     "backup.status.SecondaryStatus",
                     "backup.status.SecondaryStatus$Drills",
                     "backup.status.StoreInventory",

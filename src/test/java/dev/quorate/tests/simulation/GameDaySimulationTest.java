@@ -92,10 +92,13 @@ class GameDaySimulationTest {
         // Every tenth seed begins with a power cut.
         long number =
                 seed % Scenario.FIRST_POWER_CUT + (seed % 10 == 3 ? Scenario.FIRST_POWER_CUT : 0);
-        Scenario scenario = Scenario.of(number);
+        boolean partition = seed % 10 == 7;
+        Scenario scenario = partition ? PartitionDay.setUp(seed) : Scenario.of(number);
         try (var deployment = new Deployment(seed)) {
             try (GameDay day = deployment.create(scenario)) {
-                if (seed % 10 == 1 || seed % 10 == 8) {
+                if (partition) {
+                    new PartitionDay(deployment, day).play(seed / 10);
+                } else if (seed % 10 == 1 || seed % 10 == 8) {
                     new ManagerDay(new Story(deployment, day)).play();
                 } else {
                     day.play();

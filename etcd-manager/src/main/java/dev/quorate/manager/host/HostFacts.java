@@ -28,6 +28,7 @@ import java.util.regex.Pattern;
 ///   the data; set only if there is a record and no process
 /// @param unit empty if no service manager runs the member
 /// @param token of the last manager that has changed or claimed the host
+/// @param returned the quarantine directories whose reason [QuarantineName#isReturned] accepts
 public record HostFacts(
         MemberRecord record,
         MemberProcess process,
@@ -40,7 +41,8 @@ public record HostFacts(
         String otherVolume,
         boolean readOnly,
         Optional<Unit> unit,
-        Optional<FencingToken> token) {
+        Optional<FencingToken> token,
+        List<String> returned) {
     private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0a-\\x1f\\x7f-\\x9f]");
 
     /// The length of `logTail`.
@@ -51,6 +53,24 @@ public record HostFacts(
 
     public HostFacts {
         logTail = List.copyOf(logTail);
+        returned = List.copyOf(returned);
+    }
+
+    public HostFacts withReturned(List<String> names) {
+        return new HostFacts(
+                record,
+                process,
+                data,
+                freeBytes,
+                logTail,
+                failure,
+                logEnd,
+                writer,
+                otherVolume,
+                readOnly,
+                unit,
+                token,
+                names);
     }
 
     /// Splits a log into lines and replaces control characters with `?`. Keeps tabs, unlike
@@ -96,7 +116,8 @@ public record HostFacts(
                 otherVolume,
                 readOnly,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 
     /// The member and cluster IDs in the WAL's metadata.
@@ -136,7 +157,8 @@ public record HostFacts(
                 otherVolume,
                 readOnly,
                 unit,
-                recorded);
+                recorded,
+                returned);
     }
 
     /// Returns the identity if the record exists and is readable.

@@ -64,6 +64,7 @@ public record HostView(
     /// @param restarts the automatic restarts by systemd that this process has observed in the last
     ///   minutes
     /// @param token of the last manager that has changed or claimed the host
+    /// @param returned the quarantine directories of members that have outlived an in-place restore
     public record Diagnostics(
             OptionalLong logEnd,
             String otherVolume,
@@ -71,7 +72,8 @@ public record HostView(
             OptionalLong freeBytes,
             boolean readOnly,
             int restarts,
-            Optional<FencingToken> token) {
+            Optional<FencingToken> token,
+            List<String> returned) {
         public static final Diagnostics NONE = new Diagnostics(OptionalLong.empty(), "", List.of());
 
         public Diagnostics(OptionalLong logEnd, String otherVolume, List<String> drift) {
@@ -84,11 +86,12 @@ public record HostView(
                 List<String> drift,
                 OptionalLong freeBytes,
                 boolean readOnly) {
-            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0, Optional.empty());
+            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0, Optional.empty(), List.of());
         }
 
         public Diagnostics {
             drift = List.copyOf(drift);
+            returned = List.copyOf(returned);
         }
     }
 

@@ -89,7 +89,8 @@ final class HostViews {
                                 : OptionalLong.empty(),
                         facts.readOnly(),
                         inspections.recentRestarts(host),
-                        facts.token()));
+                        facts.token(),
+                        facts.returned()));
     }
 
     private List<String> drift(HostSpec host, DataOwner identity, HostFacts facts) {

@@ -25,9 +25,7 @@ class HostViewsTest {
                 OptionalLong.empty(),
                 Optional.empty(),
                 "",
-                false,
-                Optional.empty(),
-                Optional.empty());
+                false);
     }
 
     @Test

@@ -48,7 +48,8 @@ class ServerInspectionsTest {
                         "",
                         false,
                         Optional.of(new HostFacts.Unit(restarts, List.of(), 1)),
-                        Optional.empty());
+                        Optional.empty(),
+                        List.of());
         inspections.put(HOST, facts, new ProbeResult.NoResponse("refused"), Instant.EPOCH);
         return inspections.recentRestarts(HOST);
     }

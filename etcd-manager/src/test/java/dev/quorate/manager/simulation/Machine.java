@@ -7,6 +7,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.host.MemberFailure.Cause;
 import dev.quorate.manager.host.MemberRecord;
+import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -20,6 +21,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// A host for one member, with its identity record, disk and process.
@@ -179,7 +181,15 @@ final class Machine {
                                 ? "the data was on a different device when the member joined"
                                 : "",
                         false)
-                .withToken(token);
+                .withToken(token)
+                .withReturned(returned());
+    }
+
+    private List<String> returned() {
+        return IntStream.range(0, quarantined.size())
+                .filter(i -> QuarantineName.isReturned(quarantined.get(i).reason()))
+                .mapToObj(Integer::toString)
+                .toList();
     }
 
     /// Records a successful start of etcd.

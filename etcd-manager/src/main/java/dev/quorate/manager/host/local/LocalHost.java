@@ -101,7 +101,8 @@ public final class LocalHost implements Hosts {
                         && !(record instanceof MemberRecord.Absent)
                         && readOnly(paths),
                 Optional.empty(),
-                tokens.isPresent() ? tokens.get().read(host) : Optional.empty());
+                tokens.isPresent() ? tokens.get().read(host) : Optional.empty(),
+                data == HostFacts.Data.UNREADABLE ? List.of() : Quarantine.returned(paths));
     }
 
     @Override
