@@ -110,6 +110,7 @@ final class HelpLayout {
                     "cluster leader move",
                     "cluster destroy",
                     "cluster forget",
+                    "cluster take-over",
                     "kube restore",
                     "certs rotate-ca start",
                     "certs rotate-ca finish",
