@@ -6,8 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ManagedCluster;
-/// Recovers quorum on one side of a network partition while the majority serves clients on the
-// other.
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.servers.Fleet;
@@ -22,6 +20,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+/// Recovers quorum on one side of a network partition while the majority serves clients on the
+/// other.
 class SplitBrainIT {
     private static final Duration DEADLINE = Duration.ofMinutes(4);
     private static final int ORDERS = 25;

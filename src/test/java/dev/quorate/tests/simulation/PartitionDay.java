@@ -25,14 +25,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.regex.MatchResult;
-/// A game day on which the operator replaces the data of a cluster whose majority still serves
-// clients behind a network partition.
-///
-/// Its invariant is that every acknowledged write is served, saved and reported, or was announced
-// as lost. An announcement covers only what the manager's side had.
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+/// A game day on which the operator replaces the data of a cluster whose majority still serves
+/// clients behind a network partition.
+///
+/// Its invariant is that every acknowledged write is served, saved and reported, or was announced
+/// as lost. An announcement covers only what the manager's side had.
 final class PartitionDay {
     static final String OVERRIDE = " -c prod --wait --override unreachable-hosts --reason checked";
     static final String APPLY = "cluster apply -c prod --wait";

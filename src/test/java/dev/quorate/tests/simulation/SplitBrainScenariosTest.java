@@ -8,8 +8,6 @@ import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
-/// Tests what happens when members that a recovery could not stop return. In the model, a
-// quarantine directory is named by its index.
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +20,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
+/// Tests what happens when members that a recovery could not stop return. In the model, a
+/// quarantine directory is named by its index.
 class SplitBrainScenariosTest {
     private static final String OVERRIDE = " --override unreachable-hosts --reason checked";
 

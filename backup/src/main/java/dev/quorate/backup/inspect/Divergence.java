@@ -5,11 +5,11 @@ import dev.quorate.backup.snapshot.mvcc.EntryCursor;
 import dev.quorate.backup.snapshot.mvcc.KeyIndex;
 
 import java.io.IOException;
-/// Compares the histories in two snapshot files of one cluster. Revisions alone cannot do that: a
-// leader without quorum logs requests under revisions that the majority uses for other writes.
 import java.nio.file.Path;
 import java.util.Arrays;
 
+/// Compares the histories in two snapshot files of one cluster. Revisions alone cannot do that: a
+/// leader without quorum logs requests under revisions that the majority uses for other writes.
 public final class Divergence {
     private Divergence() {}
 

@@ -2,19 +2,7 @@ package dev.quorate.backup.status;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
-import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.RetentionHold.SplitBrain;
-/// What the manager knows about the quarantined data of members that have outlived an in-place
-// restore. Each copy is named `HOST/DIRECTORY`.
-///
-/// This record can be rebuilt. The hosts show the copies, and a copy that it lacks counts as
-// unexamined. The holds in the backup store have the split brains and the operator's decisions.
-///
-/// @param pending the copies whose examination has begun
-/// @param settled the copies that have no further writes, or that the operator has given up
-import dev.quorate.backup.repository.BackupRepository;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.state.StateRecord;
@@ -28,6 +16,14 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
+/// What the manager knows about the quarantined data of members that have outlived an in-place
+/// restore. Each copy is named `HOST/DIRECTORY`.
+///
+/// This record can be rebuilt. The hosts show the copies, and a copy that it lacks counts as
+/// unexamined. The holds in the backup store have the split brains and the operator's decisions.
+///
+/// @param pending the copies whose examination has begun
+/// @param settled the copies that have no further writes, or that the operator has given up
 public record ReturnedCopies(
         int format, List<Pending> pending, List<String> settled, List<Saved> saved) {
     public static final ReturnedCopies NONE =
@@ -110,24 +106,6 @@ public record ReturnedCopies(
             ReturnedCopies after = change.apply(before);
             if (!after.equals(before)) {
                 file(state).write(after);
-            }
-        }
-    }
-
-    /// Adds the split brains and the decisions that the store has.
-    public static void learn(
-            StoredClusterState state,
-            BackupRepository repository,
-            Catalog catalog,
-            VerifyingKey key)
-            throws IOException {
-        for (Backup backup : catalog.backups()) {
-            Optional<SplitBrain> writes =
-                    backup.held()
-                            ? repository.splitBrain(backup.manifest(), key)
-                            : Optional.empty();
-            if (writes.isPresent()) {
-                update(state, known -> known.with(new Saved(backup.id().toString(), writes.get())));
             }
         }
     }

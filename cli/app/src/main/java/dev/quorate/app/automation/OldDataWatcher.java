@@ -12,7 +12,6 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.state.LockManager.Role;
-/// Has the daemon examine the quarantined data of members that have outlived an in-place restore.
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -23,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
+/// Has the daemon examine the quarantined data of members that have outlived an in-place restore.
 public final class OldDataWatcher {
     public static final Duration INTERVAL = Duration.ofSeconds(5);
 

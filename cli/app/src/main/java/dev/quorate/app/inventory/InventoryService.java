@@ -3,15 +3,20 @@ package dev.quorate.app.inventory;
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestoreRates;
@@ -49,7 +54,7 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
             var all = StoredHistory.read(opened.repository(), opened.log(cluster), key);
             var own = new OwnHistory(cluster.state(), opened.address().identity());
             HistoryFindings.update(own, all, listedAt, cluster.clock());
-            ReturnedCopies.learn(cluster.state(), opened.repository(), all.backups(), key);
+            recordSplitBrains(opened.repository(), all.backups(), key);
             var history = Branches.of(all).seenFrom(own.lastLineage());
             var catalog = history.backups();
             var log = history.log();
@@ -64,6 +69,21 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
                     .write(cluster.state());
             StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
             return baseline.compare(opened.store(), all.backups(), all.log(), key, listedAt);
+        }
+    }
+
+    /// Adds the split brains and the decisions that the store has to [ReturnedCopies].
+    public void recordSplitBrains(BackupRepository repository, Catalog catalog, VerifyingKey key)
+            throws IOException {
+        for (Backup backup : catalog.backups()) {
+            Optional<RetentionHold.SplitBrain> writes =
+                    backup.held()
+                            ? repository.splitBrain(backup.manifest(), key)
+                            : Optional.empty();
+            if (writes.isPresent()) {
+                var saved = new ReturnedCopies.Saved(backup.id().toString(), writes.get());
+                ReturnedCopies.update(cluster.state(), known -> known.with(saved));
+            }
         }
     }
 

@@ -7,6 +7,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.OldDataReader.Directory;
 import dev.quorate.app.recovery.OldDataReader.Rescued;
 import dev.quorate.app.snapshot.SnapshotFileService;
@@ -31,19 +32,6 @@ import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.rescue.Verdict;
-/// Finds and saves the writes of members that have outlived an in-place restore or a quorum
-// recovery. The planner has already stopped them, and marked their quarantined data as returned.
-///
-/// 1. Record the unexamined copies, so that status reports them even if their hosts fail again.
-/// 2. Rescue the most advanced state from all returned copies of one incarnation.
-/// 3. Find the last revision that the restore knew of ([#sharedRevision]). Copies that end there
-// are settled.
-/// 4. Otherwise, record the split brain, and import the state as a backup. An import is never
-// `--latest`.
-/// 5. Write the split brain into the backup's hold, where every manager finds it.
-///
-/// **There is no point of no return.** The hosts are only read. After a failure, the copies stay
-// pending with its cause, and the next run starts over.
 
 import java.io.IOException;
 import java.net.ConnectException;
@@ -56,6 +44,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
+/// Finds and saves the writes of members that have outlived an in-place restore or a quorum
+/// recovery. The planner has already stopped them, and marked their quarantined data as returned.
+///
+/// 1. Record the unexamined copies, so that status reports them even if their hosts fail again.
+/// 2. Rescue the most advanced state from all returned copies of one incarnation.
+/// 3. Find the last revision that the restore knew of ([#sharedRevision]). Copies that end there
+///    are settled.
+/// 4. Otherwise, record the split brain, and import the state as a backup. An import is never
+///    `--latest`.
+/// 5. Write the split brain into the backup's hold, where every manager finds it.
+///
+/// **There is no point of no return.** The hosts are only read. After a failure, the copies stay
+/// pending with its cause, and the next run starts over.
 record OldDataExamination(
         SplitBrainService service,
         Cluster cluster,
@@ -272,8 +273,8 @@ record OldDataExamination(
         update(known -> known.withFound(writes));
         try (BackupScope scope = service.openStore(cluster)) {
             Catalog catalog = scope.catalog();
-            ReturnedCopies.learn(
-                    cluster.state(), scope.repository(), catalog, scope.requireSigner());
+            new InventoryService(service.stores(), cluster)
+                    .recordSplitBrains(scope.repository(), catalog, scope.requireSigner());
             Optional<Backup> earlier = earlierBackup(catalog, old, scope.requireSigner());
             Backup backup =
                     earlier.isPresent()

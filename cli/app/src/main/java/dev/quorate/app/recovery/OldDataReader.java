@@ -16,8 +16,6 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
 import dev.quorate.restore.rescue.Verdict;
-/// Copies quarantined data to this machine, and rescues it into snapshot files. Closing deletes the
-// copies and the files.
 import dev.quorate.restore.rescue.read.StoppedMember;
 
 import java.io.Closeable;
@@ -30,6 +28,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
+/// Copies quarantined data to this machine, and rescues it into snapshot files. Closing deletes the
+/// copies and the files.
 final class OldDataReader implements Closeable {
     private final Cluster cluster;
     private final ClusterReconciler.Binaries binaries;

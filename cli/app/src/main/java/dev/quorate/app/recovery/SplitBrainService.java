@@ -13,12 +13,12 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.LockManager.Role;
-/// Saves the writes of a split brain, and records the operator's decision about them.
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 
+/// Saves the writes of a split brain, and records the operator's decision about them.
 public record SplitBrainService(
         ClusterConnector connector, StoreOpener stores, ClusterReconciler.Binaries binaries) {
     /// How long a backup or another examination may take.
