@@ -208,13 +208,16 @@ public record CaRotation(ClusterPki pki) {
         DurableFiles.replace(file("phase"), (phase + "\n").getBytes(StandardCharsets.US_ASCII));
     }
 
-    /// Returns the serial numbers of the CAs that members trust in this phase.
-    public List<String> trustedSerialNumbers() throws IOException {
-        return Stream.concat(
-                        trusted(ClusterPki.PEER_CA).stream(),
-                        trusted(ClusterPki.CLIENT_CA).stream())
-                .map(SerialNumbers::of)
-                .toList();
+    /// Returns a text that changes with the CAs that members trust, and with the CA that signs
+    /// their certificates.
+    public String describeCas() throws IOException {
+        List<String> serials =
+                Stream.concat(
+                                trusted(ClusterPki.PEER_CA).stream(),
+                                trusted(ClusterPki.CLIENT_CA).stream())
+                        .map(SerialNumbers::of)
+                        .toList();
+        return serials + (phase() == Phase.SWITCHING ? " switched" : "");
     }
 
     private void createCas(String cluster, Duration validity, Instant now) throws IOException {

@@ -1,7 +1,6 @@
 package dev.quorate.tests.outages;
 
 import static org.assertj.core.api.Assertions.assertThat;
-/// Replaces the manager of a cluster on servers, and lets the old one return.
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.etcd.Endpoint;
@@ -22,6 +21,7 @@ import java.security.cert.X509Certificate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+/// Replaces the manager of a cluster on servers, and lets the old one return.
 class ReturningManagerIT {
     @RegisterExtension final Quorate old = Quorate.forEachTest();
     @RegisterExtension final Quorate next = Quorate.forEachTest();

@@ -3,14 +3,16 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.fence.Claim;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.gameday.Scenario;
-/// Checks on the model that one manager is in charge, and that no retired setting returns.
 import dev.quorate.tests.gameday.Site;
 
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
+/// Checks on the model that one manager is in charge, and that no retired setting returns.
 class ManagerScenariosTest {
     private static Optional<FencingToken> tokenOn(Story story, int host) {
         return story.deployment.site.token(host);
@@ -151,12 +154,51 @@ class ManagerScenariosTest {
 
             String id = story.run("backup now -o json").json().path("id").asString();
             story.expect("CRITICAL", "UnknownSuccessor");
-            story.run("backup hold " + id).expect(6);
+            story.run("backup hold " + id).expect(0);
+            story.run("backup release " + id).expect(6);
             story.deployment.wipe(1, false);
             story.run("cluster apply").expect(0);
 
             story.run("cluster take-over" + ManagerDay.GO_BACK).expect(0);
-            story.run("backup hold " + id).expect(0);
+            story.run("backup release " + id).expect(0);
+            story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void replacedManagerCannotRotateTheSigningKey() throws IOException {
+        Story.play(story -> {
+            var day = new ManagerDay(story);
+            day.replaceManager();
+
+            assertThat(day.onOldMachine("certs rotate-signing-key").expect(6).err())
+                    .contains("has taken over");
+        });
+    }
+
+    @Test
+    void takeoverAfterALeakIgnoresTheForgedClaimAndSpec() throws IOException {
+        Story.play(story -> {
+            var state = new StoredClusterState(story.deployment.home().resolve("clusters/prod"));
+            String spec = Files.readString(state.specFile());
+            FencingToken token =
+                    FencingToken.parse("7:abcdef:9:abcdef:abcdef:abcdef:forger").orElseThrow();
+            String forgedSpec = Files.readString(story.spec(own -> own.withMembers(1)));
+            byte[] forged =
+                    SignedJson.write(
+                            new StoreClaims.Stored(state.record().uid(), token, forgedSpec),
+                            state.openPki().signer());
+            ManagerDay.put(Map.of(story.deployment.store().resolve("prod/claim.json"), forged));
+            String leak = " --leaked-since 2020-01-01T00:00:00Z";
+
+            assertThat(story.run("certs rotate-signing-key" + leak).expect(6).err())
+                    .contains("cluster take-over -c prod" + leak);
+            assertThat(story.run("cluster take-over" + leak).expect(0).err())
+                    .contains("dr recover-manager")
+                    .doesNotContain("new CAs");
+
+            assertThat(state.specFile()).hasContent(spec);
+            story.backUp();
             story.expect("HEALTHY");
         });
     }

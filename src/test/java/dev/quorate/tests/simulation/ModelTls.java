@@ -22,7 +22,6 @@ import javax.security.auth.x500.X500Principal;
 
 /// Tracks the real certificates that the model's members have received. It decides the manager's
 /// handshakes, and checks that a retired CA never returns.
-
 final class ModelTls {
     private final ModelSite site;
     private final Map<Integer, Served> hosts = new ConcurrentHashMap<>();

@@ -34,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -371,6 +372,7 @@ class SigningKeyScenariosTest {
                         services.signingKeyRotation()
                                 .takeOver(
                                         cluster,
+                                        Optional.empty(),
                                         Duration.ZERO,
                                         Caller.of(Map.of()),
                                         ProgressListener.NONE));

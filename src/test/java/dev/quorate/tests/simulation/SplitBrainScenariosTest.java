@@ -109,6 +109,22 @@ class SplitBrainScenariosTest {
     }
 
     @Test
+    void savesTheWritesAgainIfARotationExcludesTheirBackup() throws IOException {
+        Story.play(story -> {
+            PartitionDay day = split(story);
+            day.heal();
+            story.run("cluster apply").expect(3);
+
+            story.run("certs rotate-signing-key --leaked-since 2020-01-01T00:00:00Z");
+
+            assertThat(story.run("cluster status").out())
+                    .containsIgnoringWhitespaces("not saved yet");
+            story.run("cluster apply").expect(3);
+            assertThat(day.verify()).isNotEmpty();
+        });
+    }
+
+    @Test
     void isNeverHealthyWhereverTheSavingIsKilled() throws IOException {
         var finished = new AtomicBoolean();
         int stride = TestTier.current().isThorough() ? 1 : 9;

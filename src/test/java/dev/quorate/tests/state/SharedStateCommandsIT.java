@@ -9,6 +9,7 @@ import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.LockManager.Holder;
@@ -340,8 +341,11 @@ class SharedStateCommandsIT {
                         ClusterConnector.system(InstantSource.system()),
                         new SecureRandom());
         X509Certificate ca;
+        ClaimRecord claim;
         try (var cluster = registry.prepare(spec.requireManaged(), "", Optional.empty())) {
             ca = cluster.pki().clientCaCertificate();
+            cluster.state().claims().raise(List.of(), new SecureRandom(), "a");
+            claim = cluster.state().claims().current();
         }
         files.succeed("state", "migrate", "--to", state.url("pki"), "--yes");
         var a = context("a", "pki");
@@ -350,6 +354,7 @@ class SharedStateCommandsIT {
         try (var first = a.clusters().open("managed");
                 var second = b.clusters().open("managed")) {
             assertThat(second.pki().clientCa().certificate()).isEqualTo(ca);
+            assertThat(second.state().claims().current()).isEqualTo(claim);
             var day = Duration.ofDays(1);
             var issued = first.pki().issueClient("app", day, Instant.now()).read().certificate();
             assertThat(second.pki().client("app").read().certificate()).isEqualTo(issued);

@@ -9,6 +9,7 @@ import dev.quorate.io.Sha256;
 
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 
 /// Defines the object keys of one cluster's repository.
@@ -31,6 +32,13 @@ public record RepositoryLayout(String cluster) {
 
     public ObjectKey claim() {
         return key("claim.json");
+    }
+
+    /// Returns whether an object has settings or announces deletions, so that only the current
+    /// manager may even create it.
+    public boolean speaksForManager(ObjectKey object) {
+        return List.of(claim(), escrow(), escrowSequence()).contains(object)
+                || object.text().startsWith(cluster + "/pruned/");
     }
 
     public ObjectKey escrow() {

@@ -130,12 +130,18 @@ public record FencedStore(
     @Override
     public PutResult put(ObjectKey object, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
-        if (condition == PutCondition.IF_ABSENT) {
-            requireCurrentRecipients();
-        } else {
-            requireCurrentManager();
+        if (condition == PutCondition.ALWAYS) {
+            Optional<OperatorException> refusal = refusal();
+            if (refusal.isEmpty()) {
+                return store.put(object, source, condition);
+            }
+            if (new RepositoryLayout(state.name()).speaksForManager(object)
+                    || store.find(object).isPresent()) {
+                throw refusal.get();
+            }
         }
-        return store.put(object, source, condition);
+        requireCurrentRecipients();
+        return store.put(object, source, PutCondition.IF_ABSENT);
     }
 
     @Override

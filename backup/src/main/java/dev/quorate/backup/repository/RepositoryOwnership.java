@@ -80,52 +80,52 @@ record RepositoryOwnership(
     ///
     /// @param own the document, if the trusted key has signed it
     /// @param untrusted why it does not count otherwise
-    private record Claim(Optional<ClusterManifest> own, Optional<Unreadable> untrusted) {
-        static final Claim NONE = new Claim(Optional.empty(), Optional.empty());
+    private record Owner(Optional<ClusterManifest> own, Optional<Unreadable> untrusted) {
+        static final Owner NONE = new Owner(Optional.empty(), Optional.empty());
     }
 
-    private Claim readClaim(VerifyingKey trusted) throws IOException {
+    private Owner readOwner(VerifyingKey trusted) throws IOException {
         try {
             var found = readManifest();
             var problem = found.signatureStatus().problem("the cluster manifest", trusted);
             if (problem.isPresent()) {
-                return untrustedClaim(problem.get());
+                return untrustedOwner(problem.get());
             }
-            return new Claim(Optional.of(found.manifest()), Optional.empty());
+            return new Owner(Optional.of(found.manifest()), Optional.empty());
         } catch (NoSuchFileException none) {
-            return Claim.NONE;
+            return Owner.NONE;
         } catch (DocumentException damaged) {
-            return untrustedClaim("cannot be read: " + damaged.getMessage());
+            return untrustedOwner("cannot be read: " + damaged.getMessage());
         }
     }
 
-    private Claim untrustedClaim(String reason) {
-        return new Claim(
+    private Owner untrustedOwner(String reason) {
+        return new Owner(
                 Optional.empty(), Optional.of(new Unreadable(layout.clusterManifest(), reason)));
     }
 
     Optional<Unreadable> untrustedClusterManifest(VerifyingKey trusted) throws IOException {
-        return readClaim(trusted).untrusted();
+        return readOwner(trusted).untrusted();
     }
 
     Optional<Unreadable> claim(ClusterManifest clusterManifest, SigningKey key)
             throws IOException, InterruptedException {
         var content = ObjectSource.of(SignedJson.write(clusterManifest, key));
-        var claim = checkedClaim(clusterManifest.uid(), key.verifyingKey());
+        var owner = checkedOwner(clusterManifest.uid(), key.verifyingKey());
         new Successions(store, layout).publish(key);
-        if (claim.own().isEmpty() && claim.untrusted().isEmpty()) {
+        if (owner.own().isEmpty() && owner.untrusted().isEmpty()) {
             store.put(layout.clusterManifest(), content, PutCondition.IF_ABSENT);
             // Another cluster may have claimed the repository first.
-            claim = checkedClaim(clusterManifest.uid(), key.verifyingKey());
+            owner = checkedOwner(clusterManifest.uid(), key.verifyingKey());
         }
-        if (claim.own().filter(stored -> stored.sameContentAs(clusterManifest)).isEmpty()
+        if (owner.own().filter(stored -> stored.sameContentAs(clusterManifest)).isEmpty()
                 || namesReplacedKey(key.verifyingKey())) {
             if (!FencedStore.mayOverwrite(store)) {
                 return Optional.empty();
             }
             store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
         }
-        return claim.untrusted();
+        return owner.untrusted();
     }
 
     /// A machine without state learns the current key from `cluster.json`.
@@ -135,23 +135,23 @@ record RepositoryOwnership(
     }
 
     Optional<Unreadable> requireOwner(String uid, VerifyingKey own) throws IOException {
-        return checkedClaim(uid, own).untrusted();
+        return checkedOwner(uid, own).untrusted();
     }
 
     /// Anyone with write access can replace `cluster.json`, so an untrusted one decides ownership
     /// only if no backup is signed by this cluster. Without `cluster.json`, the backups decide.
-    private Claim checkedClaim(String uid, VerifyingKey own) throws IOException {
+    private Owner checkedOwner(String uid, VerifyingKey own) throws IOException {
 
-        Claim claim;
+        Owner owner;
         try {
-            claim = readClaim(own);
+            owner = readOwner(own);
         } catch (UnreadableException _) {
-            claim = Claim.NONE;
+            owner = Owner.NONE;
         }
-        if (claim.own().isEmpty()) {
+        if (owner.own().isEmpty()) {
             requireNoOtherOwner(uid, own);
         }
-        return claim;
+        return owner;
     }
 
     private void requireNoOtherOwner(String uid, VerifyingKey own) throws IOException {
@@ -165,12 +165,12 @@ record RepositoryOwnership(
         }
         var owners = backups.stream().map(backup -> backup.manifest().clusterUid()).toList();
         if (!claimsNothing()) {
-            var claim = clusterManifest();
-            if (claim.filter(found -> found.signatureStatus().isSignedBy(own)).isPresent()) {
+            var named = clusterManifest();
+            if (named.filter(found -> found.signatureStatus().isSignedBy(own)).isPresent()) {
                 // The cluster's daemon has just written it.
                 return;
             }
-            owners = claim.map(found -> List.of(found.manifest().uid())).orElse(owners);
+            owners = named.map(found -> List.of(found.manifest().uid())).orElse(owners);
         }
         for (var owner : owners) {
             if (!owner.equals(uid)) {

@@ -166,6 +166,26 @@ public record ReturnedCopies(
                 List.copyOf(byBackup.values()));
     }
 
+    /// Makes the copies of a backup that was deleted, or is no longer trusted, wait to be saved
+    /// again.
+    public ReturnedCopies without(Saved lost) {
+        Stream<Pending> again =
+                lost.writes().copies().stream()
+                        .filter(copy -> !isPending(copy))
+                        .map(copy ->
+                                new Pending(
+                                        copy,
+                                        Optional.of(
+                                                "backup %s is missing or not trusted"
+                                                        .formatted(lost.backup())),
+                                        Optional.of(lost.writes())));
+        return new ReturnedCopies(
+                format,
+                Stream.concat(pending.stream(), again).toList(),
+                settled,
+                saved.stream().filter(each -> !each.backup().equals(lost.backup())).toList());
+    }
+
     private List<Pending> pendingWithout(List<String> copies) {
         return pending.stream().filter(each -> !copies.contains(each.copy())).toList();
     }

@@ -8,6 +8,7 @@ import dev.quorate.app.recovery.TakeoverPlan;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
+import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
@@ -19,12 +20,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-/// Implements `quorate cluster take-over`.
 
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 
+/// Implements `quorate cluster take-over`.
 @Command(
         name = "take-over",
         description = {
@@ -48,16 +48,20 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
 
     @Mixin private ClusterArgument option;
     @Mixin private OverrideOptions override;
+    @Mixin private LeakOption leak;
 
     private record Result(boolean dryRun, TakeoverPlan takeover, List<String> warnings) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Optional<String> reason = override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine());
+        var request =
+                new ManagerTakeover.Request(
+                        override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine()),
+                        leak.since(spec.commandLine(), services().clock().instant()));
         Terminal terminal = terminal();
         ManagerTakeover service = services().takeover();
         try (Cluster cluster = clusters().open(option.required())) {
-            TakeoverPlan plan = service.plan(cluster, reason, terminal);
+            TakeoverPlan plan = service.plan(cluster, request, terminal);
             printPlan(terminal, plan);
             if (change.dryRun) {
                 terminal.print(
@@ -99,6 +103,11 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
                                                 change.before(),
                                                 change.after(),
                                                 false)));
+        if (plan.inputs().outdated() && !plan.changes().isEmpty()) {
+            terminal.remark(
+                    "if no operator has made these changes, the signing key has leaked; cancel, and"
+                            + " add --leaked-since TIME");
+        }
         plan.notCompared()
                 .forEach(source -> terminal.warning("not compared with " + Text.printable(source)));
         plan.abandoned()
@@ -110,8 +119,13 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
         }
         if (plan.newSigningKey()) {
             terminal.warning(
-                    "the cluster gets a new signing key, which does not cover the other manager's"
-                            + " backups");
+                    "the cluster gets a new signing key, which does not cover the backups of"
+                            + " another key");
+        }
+        if (plan.newSigningKey() && plan.inputs().leakedSince().isEmpty()) {
+            terminal.warning(
+                    "the new key endorses everything that the old key has signed; if that key has"
+                            + " leaked, cancel, and add --leaked-since TIME");
         }
     }
 

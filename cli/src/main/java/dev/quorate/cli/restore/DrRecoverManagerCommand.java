@@ -2,12 +2,14 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
 import dev.quorate.app.recovery.ManagerRecovery;
+import dev.quorate.app.recovery.ManagerTakeover;
 import dev.quorate.app.recovery.TakeoverPlan;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
 import dev.quorate.cli.cluster.ClusterTakeOverCommand;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
@@ -64,6 +66,7 @@ public final class DrRecoverManagerCommand extends BaseCommand {
     @Mixin private OutputOptions output;
     @Mixin private ChangeOptions change;
     @Mixin private OverrideOptions override;
+    @Mixin private LeakOption leak;
 
     private record Result(
             boolean dryRun,
@@ -81,8 +84,11 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                 services()
                         .managerRecovery(
                                 address.get(), identity.identities(), trust.fingerprints());
-        var plan =
-                service.plan(name, override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine()));
+        var request =
+                new ManagerTakeover.Request(
+                        override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine()),
+                        leak.since(spec.commandLine(), services().clock().instant()));
+        var plan = service.plan(name, request);
         for (var skipped : plan.skipped()) {
             terminal.note(
                     "Skipped cluster \"%s\": %s".formatted(skipped.name(), skipped.problem()));

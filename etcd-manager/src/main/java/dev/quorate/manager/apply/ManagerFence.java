@@ -19,7 +19,6 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 // the membership only if a majority of the members' hosts admit it.
 /// 3. Changed settings reach the store before they reach a host. Only a CA rotation stops if that
 // fails.
-/// 4. Hosts that have missed a takeover or a change of settings receive the current token.
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -36,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
+/// 4. Hosts that have missed a takeover or a change of settings receive the current token.
 public final class ManagerFence {
     /// The name with which `--override` rotates the CAs while the escrow cannot be updated.
     public static final String ESCROW_OVERRIDE = "outdated-escrow";

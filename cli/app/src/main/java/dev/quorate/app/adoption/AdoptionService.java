@@ -44,7 +44,10 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.HostClaims;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
@@ -272,7 +275,9 @@ public record AdoptionService(
             if (takeover.isPresent()) {
                 announceSigningKey(cluster, progress);
             }
-            claimAfterTakeover(cluster, progress);
+            if (!plan.trust().isEmpty()) {
+                claimAfterTakeover(cluster, progress);
+            }
             EtcdVersion version = EtcdVersion.reported(plan.summary().version()).orElseThrow();
             binaries.copyIfMissing(cluster, version, progress);
             Optional<LineageManifest> lineage = takeover.flatMap(Takeover::lineage);
@@ -289,7 +294,7 @@ public record AdoptionService(
             throws IOException, InterruptedException {
         VerifyingKey key = cluster.pki().signer().verifyingKey();
         ClaimState claims = cluster.state().claims();
-        if (key.predecessors().isEmpty() || claims.published().isPresent()) {
+        if (key.predecessors().isEmpty() || claims.recorded().claim().replaces(Claim.FIRST)) {
             return;
         }
         var tokens = new ArrayList<>(HostClaims.tokens(cluster.hostClaims(cluster.spec()).read()));
@@ -303,8 +308,35 @@ public record AdoptionService(
                         .ifPresent(tokens::add);
             }
         }
+        requireNewestRecipients(claims, tokens);
         claims.raise(tokens, new SecureRandom(), WriterId.hostName());
         ClaimService.claimHosts(cluster).forEach(failed -> progress.warning(failed.unclaimed()));
+    }
+
+    /// The inherited settings come from the store. A node with later ones shows that the store was
+    /// put back.
+    private static void requireNewestRecipients(ClaimState claims, List<ObservedToken> tokens)
+            throws IOException {
+        long inStore =
+                tokens.stream()
+                        .filter(ObservedToken::fromStore)
+                        .mapToLong(seen -> seen.token().settings().number())
+                        .max()
+                        .orElse(0);
+        String recipients = claims.current().settings().recipients();
+        for (ObservedToken seen : tokens) {
+            SettingsVersion settings = seen.token().settings();
+            if (settings.number() > inStore && !settings.recipients().equals(recipients)) {
+                ClaimConflict conflict = claims.compare(List.of(seen)).orElseThrow();
+                throw ErrorCode.STATE_OUTDATED.error(
+                        "the settings in the store are outdated: " + conflict.missingSettings(),
+                        "The cluster is registered, but takes no backups.",
+                        Subcommand.CLUSTER_TAKE_OVER
+                                .on(conflict.cluster())
+                                .with("--override", ClaimConflict.OVERRIDE, "--reason", "REASON")
+                                .comment("shows the recipients, and continues with them"));
+            }
+        }
     }
 
     private Optional<Takeover> findTakeover(

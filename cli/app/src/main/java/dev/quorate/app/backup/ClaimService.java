@@ -127,6 +127,15 @@ public record ClaimService(StoreOpener stores) implements ClusterConnector.Publi
         claims.requireCurrent();
     }
 
+    /// Compares with the hosts, for a change that does not observe them as those of a managed
+    /// cluster.
+    public static void requireAdmittedByHosts(Cluster cluster)
+            throws IOException, InterruptedException {
+        cluster.state()
+                .claims()
+                .requireAdmitted(HostClaims.tokens(cluster.hostClaims(cluster.spec()).read()));
+    }
+
     private static boolean mayHaveFolder(Cluster cluster) throws IOException {
         return cluster.spec().backup().store().isPresent()
                 || cluster.state().claims().published().isPresent();

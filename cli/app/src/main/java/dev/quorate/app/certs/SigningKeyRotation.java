@@ -12,6 +12,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.backup.Repositories;
@@ -95,7 +96,7 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
 
     /// Scans the stores, and changes nothing.
     public Plan plan(Cluster cluster, Request request, ProgressListener progress)
-            throws IOException {
+            throws IOException, InterruptedException {
         return describe(cluster, checkedSuccessor(cluster, request, progress));
     }
 
@@ -137,7 +138,11 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
     /// The caller holds the operation lock. No member is contacted, and no backup is taken. Stores
     /// that the caller has opened before still have the old key.
     public Rotated takeOver(
-            Cluster cluster, Duration lockTimeout, Caller caller, ProgressListener progress)
+            Cluster cluster,
+            Optional<Instant> leakedSince,
+            Duration lockTimeout,
+            Caller caller,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         requireKeyInState(cluster);
         try (var _ =
@@ -148,7 +153,7 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
                                 lockTimeout);
                 HeldLock lock = CurrentSigner.lockForRotation(cluster, caller.user(), lockTimeout);
                 ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
-            SuccessorKey successor = scan(cluster, store, Optional.empty(), progress);
+            SuccessorKey successor = scan(cluster, store, leakedSince, progress);
             successor.depose(store.repository().successions().rivals(currentKey(cluster)));
             Plan done = describe(cluster, successor);
             done.warnings().forEach(progress::warning);
@@ -157,20 +162,26 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
             SigningKey key = successor.key();
             successor.write(repository -> repository.successions().impose(key), progress);
             install(cluster, successor, lock, caller, progress);
+            cluster.state().claims().recordUnknownSuccessor(Optional.empty());
+            if (leakedSince.isPresent()) {
+                recordExclusion(cluster, key);
+            }
             return result(cluster, done, Optional.empty());
         }
     }
 
     private SuccessorKey checkedSuccessor(
-            Cluster cluster, Request request, ProgressListener progress) throws IOException {
+            Cluster cluster, Request request, ProgressListener progress)
+            throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
         Optional<Refuse> unfinished = IncompleteLifecycle.of(cluster);
         if (unfinished.isPresent()) {
             throw unfinished.get().error();
         }
         requireKeyInState(cluster);
+        requireCurrentManager(cluster, request, progress);
         try (ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
-            requireOwnStore(cluster, store.repository());
+            requireOwnStore(cluster, request, store.repository());
             SuccessorKey successor = scan(cluster, store, request.leakedSince(), progress);
             if (!successor.omissions().isEmpty() && !request.skipUnreadable()) {
                 throw ErrorCode.UNSAFE.error(
@@ -186,6 +197,24 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
             }
             return successor;
         }
+    }
+
+    /// A rotation writes past the store's fence, and would disable a successor.
+    private void requireCurrentManager(Cluster cluster, Request request, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try {
+            new ClaimService(repositories.stores()).requireCurrent(cluster, progress);
+            ClaimService.requireAdmittedByHosts(cluster);
+        } catch (OperatorException deposed) {
+            throw deposed.withRemedy(deposed.remedy().or(afterForgery(cluster, request)));
+        }
+    }
+
+    private static Remedy afterForgery(Cluster cluster, Request request) {
+        return Subcommand.CLUSTER_TAKE_OVER
+                .on(cluster.name())
+                .with("--leaked-since", request.leakedSince().map(Instant::toString).orElse("TIME"))
+                .comment("ignore what a leaked key has written, and replace that key");
     }
 
     private static void requireKeyInState(Cluster cluster) throws IOException {
@@ -204,20 +233,15 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
         }
     }
 
-    private static void requireOwnStore(Cluster cluster, BackupRepository repository)
-            throws IOException {
+    private static void requireOwnStore(
+            Cluster cluster, Request request, BackupRepository repository) throws IOException {
         Optional<Successions.Replacement> replaced =
                 repository.successions().replacement(currentKey(cluster));
         if (replaced.isPresent()) {
             throw ErrorCode.UNSAFE.error(
                     "cannot rotate the signing key: " + replaced.get().text(),
                     UNCHANGED,
-                    replaced.get()
-                            .undo()
-                            .or(
-                                    Subcommand.CLUSTER_TAKE_OVER
-                                            .on(cluster.name())
-                                            .comment("take the backups back with a new key")));
+                    replaced.get().undo().or(afterForgery(cluster, request)));
         }
         repository.requireOwner(cluster.record().uid(), currentKey(cluster));
     }
@@ -287,6 +311,9 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
             throws IOException, InterruptedException {
         StoredClusterState state = cluster.state();
         try (ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
+            new InventoryService(repositories.stores(), cluster)
+                    .recordSplitBrains(
+                            store.repository(), store.repository().catalog(), key.verifyingKey());
             Optional<ArchiveWatermark> archived =
                     ArchiveWatermark.read(state)
                             .filter(mark -> mark.isOf(store.address().identity()));

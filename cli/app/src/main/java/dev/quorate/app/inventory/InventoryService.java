@@ -72,10 +72,23 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
         }
     }
 
-    /// Adds the split brains and the decisions that the store has to [ReturnedCopies].
+    /// Adds the split brains and the decisions that the store has to [ReturnedCopies], and
+    /// withdraws the backups that it has lost.
     public void recordSplitBrains(BackupRepository repository, Catalog catalog, VerifyingKey key)
             throws IOException {
-        for (Backup backup : catalog.backups()) {
+        List<Backup> usable =
+                catalog.backups().stream()
+                        .filter(backup ->
+                                backup.complete() && backup.signatureStatus().isSignedBy(key))
+                        .toList();
+        for (ReturnedCopies.Saved saved : ReturnedCopies.read(cluster.state()).undecided()) {
+            if (!catalog.unread().any()
+                    && usable.stream()
+                            .noneMatch(backup -> backup.id().toString().equals(saved.backup()))) {
+                ReturnedCopies.update(cluster.state(), known -> known.without(saved));
+            }
+        }
+        for (Backup backup : usable) {
             Optional<RetentionHold.SplitBrain> writes =
                     backup.held()
                             ? repository.splitBrain(backup.manifest(), key)

@@ -2,6 +2,7 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.SpecLoader;
@@ -10,7 +11,6 @@ import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
-import dev.quorate.manager.apply.HostClaims;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.observe.ClusterView;
@@ -156,11 +156,7 @@ public record InPlaceDrivers(
                         progress);
         Nodes nodes;
         try (var _ = progress.task("Reading etcd's configuration on the nodes")) {
-            var _ =
-                    cluster.state()
-                            .claims()
-                            .compare(HostClaims.tokens(cluster.hostClaims(spec).read()));
-            cluster.state().claims().requireCurrent();
+            ClaimService.requireAdmittedByHosts(cluster);
             nodes = Nodes.read(cluster, Optional.of(rebuild));
         }
         boolean renewing = rebuild.refreshClient(nodes.usable());

@@ -130,9 +130,8 @@ public record ManagerRecovery(
     /// Downloads and authenticates the escrows. Writes nothing.
     ///
     /// @param name null for every cluster in the store
-    /// @param override the operator's reason for going back to older settings
     /// @throws OperatorException if no cluster can be recovered
-    public Plan plan(@Nullable String name, Optional<String> override)
+    public Plan plan(@Nullable String name, ManagerTakeover.Request request)
             throws IOException, InterruptedException {
         var plan = new Plan(new ArrayList<>(), new ArrayList<>());
         var errors = new ArrayList<OperatorException>();
@@ -146,7 +145,7 @@ public record ManagerRecovery(
                 Optional<VerifyingKey> wanted =
                         repository.namedSigner().filter(key -> trusted.contains(key.fingerprint()));
                 try {
-                    plan.clusters().add(candidate(directory, repository, override));
+                    plan.clusters().add(candidate(directory, repository, request));
                 } catch (OperatorException e) {
                     boolean unusable =
                             e.code() != ErrorCode.CLUSTER_EXISTS
@@ -218,7 +217,7 @@ public record ManagerRecovery(
     }
 
     private Candidate candidate(
-            ManagerState directory, BackupRepository repository, Optional<String> override)
+            ManagerState directory, BackupRepository repository, ManagerTakeover.Request request)
             throws IOException, InterruptedException {
         String name = repository.cluster();
         requireUnused(directory.clusterDirectory(name));
@@ -229,16 +228,19 @@ public record ManagerRecovery(
                 reader.readStored("escrow.age", archive.text(EscrowArchive.SPEC)).orThrow();
         ClusterRecord record = archive.record();
         VerifyingKey signer = repository.successions().withPredecessors(escrow.signed().signer());
-        var stored = TakeoverEvidence.inStore(repository, signer, record.uid());
+        TakeoverEvidence stored =
+                request.credible(
+                        TakeoverEvidence.inStore(repository, directory, signer, record.uid()));
         ClusterSpec spec =
                 withGivenStore(stored.newestSpec(archive.claim(), escrowed, directory), directory);
         directory.sharing().requireSafe(spec);
         TakeoverEvidence evidence =
                 stored.withHosts(readHosts(archive, spec))
                         .withKnown(directory.clusterDirectory(name));
-        var plan = TakeoverPlan.of(archive.claim(), escrowed, spec, evidence);
+        var plan =
+                TakeoverPlan.of(archive.claim(), escrowed, spec, evidence, request.leakedSince());
         plan.requireAllowed(
-                override,
+                request.override(),
                 "the escrow",
                 Remedy.check(
                         "look for a newer escrow.age in the secondary store or among the bucket's"

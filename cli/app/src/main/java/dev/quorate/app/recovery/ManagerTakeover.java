@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
@@ -26,12 +27,10 @@ import dev.quorate.app.cluster.ChangePlan;
 // because they were retired.
 /// 4. Raise the claim above all tokens. **This is the point of no return:** any later command and
 // the daemon send the new claim.
-/// 5. Replace a signing key that has an unknown successor.
-/// 6. Record the claim in the store and on the hosts. Those that are unreachable get it later.
-/// 7. With new CAs, give each member new certificates, and restart it.
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.certs.CaRotation;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.control.Cluster;
@@ -54,25 +53,42 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
+/// 5. Replace a signing key that has leaked or has an unknown successor.
+/// 6. Record the claim in the store and on the hosts. Those that are unreachable get it later.
+/// 7. With new CAs, give each member new certificates, and restart it.
 public record ManagerTakeover(
         ClaimService claims, ChangeService changes, SigningKeyRotation keys, RandomGenerator ids) {
     /// @param override the operator's reason for going back to older settings
-    public TakeoverPlan plan(Cluster cluster, Optional<String> override, ProgressListener progress)
+    /// @param leakedSince since when the signing key may have leaked. The store's settings are then
+    ///   ignored, and the key is replaced
+    public record Request(Optional<String> override, Optional<Instant> leakedSince) {
+        TakeoverEvidence credible(TakeoverEvidence stored) {
+            return leakedSince.isPresent() ? stored.withoutSpec() : stored;
+        }
+    }
+
+    public TakeoverPlan plan(Cluster cluster, Request request, ProgressListener progress)
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
         ClaimRecord own = cluster.state().claims().current();
         ClusterSpec known = cluster.spec();
         try (var _ = progress.task("Comparing this state with the backup store and the hosts")) {
-            TakeoverEvidence stored = readStore(cluster);
+            TakeoverEvidence stored = request.credible(readStore(cluster));
             ClusterSpec spec =
                     cluster.state()
                             .onThisMachine(stored.newestSpec(own, known, cluster.managerState()));
             TakeoverEvidence evidence =
                     stored.withHosts(cluster.hostClaims(spec).read()).withKnown(cluster.state());
-            var plan = TakeoverPlan.of(own, known, spec, evidence);
+            var plan = TakeoverPlan.of(own, known, spec, evidence, request.leakedSince());
             // This lets the suggested recovery replace the state.
-            var _ = cluster.state().claims().compare(evidence.tokens());
-            plan.requireAllowed(override, "this state", newerSource(spec));
+            var _ =
+                    cluster.state()
+                            .claims()
+                            .compare(
+                                    cluster.can(Capability.PROVISION)
+                                            ? evidence.tokens()
+                                            : stored.tokens());
+            plan.requireAllowed(request.override(), "this state", newerSource(spec));
             return plan;
         }
     }
@@ -92,6 +108,7 @@ public record ManagerTakeover(
                     repository ->
                             TakeoverEvidence.inStore(
                                     repository,
+                                    cluster.managerState(),
                                     cluster.pki().signer().verifyingKey(),
                                     cluster.record().uid()));
         } catch (OperatorException failed) {
@@ -150,9 +167,7 @@ public record ManagerTakeover(
                             now);
         }
         Optional<ObservedToken> stored =
-                plan.inputs().tokens().stream()
-                        .filter(seen -> seen.source().equals(ObservedToken.STORE))
-                        .findFirst();
+                plan.inputs().tokens().stream().filter(ObservedToken::fromStore).findFirst();
         if (stored.isPresent()) {
             // A copy from before the first backup does not know that the store must be claimed.
             state.claims().recordPublished(stored.get().token());
@@ -172,10 +187,20 @@ public record ManagerTakeover(
             try (var _ =
                     cluster.lockForHandover(
                             "takeover of the backups", caller.user(), timeouts.lock())) {
-                keys.takeOver(cluster, timeouts.operation(), caller, progress)
-                        .recoveryCommand()
-                        .lines()
-                        .forEach(progress::note);
+                SigningKeyRotation.Rotated rotated =
+                        keys.takeOver(
+                                cluster,
+                                plan.inputs().leakedSince(),
+                                timeouts.operation(),
+                                caller,
+                                progress);
+                EndorsementScan.Summary objects = rotated.done().objects();
+                progress.note(
+                        "The new key endorses %s, and excludes %d"
+                                .formatted(
+                                        Text.count(objects.endorsedBackups(), "backup"),
+                                        objects.excludedBackups().size()));
+                rotated.recoveryCommand().lines().forEach(progress::note);
             } catch (OperatorException | IOException failed) {
                 return Optional.of(
                         "the signing key was not replaced: "

@@ -6,15 +6,11 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.apply.HostClaims;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.ClaimRecord;
-/// What the hosts and the store say about the other managers of a cluster.
-///
-/// @param spec the newest signed spec in the store
-/// @param unknownSuccessor whether an untrusted key claims to have replaced the signing key
-/// @param notCompared each source that could not be read, with the cause
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -24,17 +20,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
+/// What the hosts and the store say about the other managers of a cluster.
+///
+/// @param spec the newest signed spec in the store
+/// @param unknownSuccessor whether an untrusted key claims to have replaced the signing key
+/// @param notCompared each source that could not be read, with the cause
 record TakeoverEvidence(
         List<ObservedToken> tokens,
         Optional<StoreClaims.Stored> spec,
         boolean unknownSuccessor,
         List<String> notCompared) {
-    static TakeoverEvidence inStore(BackupRepository repository, VerifyingKey key, String uid)
+    static TakeoverEvidence inStore(
+            BackupRepository repository, ManagerState directory, VerifyingKey key, String uid)
             throws IOException {
         StoreClaims claims = repository.claims(key, uid);
         return new TakeoverEvidence(
                 claims.newestToken().map(ObservedToken::inStore).stream().toList(),
-                claims.newestSpec(),
+                claims.newestSpec()
+                        .filter(stored ->
+                                new SpecReader(directory.store())
+                                                .readStored("claim.json", stored.spec())
+                                        instanceof SpecResult.Valid),
                 repository.successions().replacement(key).isPresent(),
                 List.of());
     }
@@ -42,6 +48,15 @@ record TakeoverEvidence(
     static TakeoverEvidence withoutStore(String problem) {
         return new TakeoverEvidence(
                 List.of(), Optional.empty(), false, List.of(ObservedToken.STORE + ": " + problem));
+    }
+
+    /// A leaked key can have signed any spec.
+    TakeoverEvidence withoutSpec() {
+        return new TakeoverEvidence(tokens, Optional.empty(), unknownSuccessor, notCompared);
+    }
+
+    List<ObservedToken> tokensOnHosts() {
+        return tokens.stream().filter(seen -> !seen.fromStore()).toList();
     }
 
     TakeoverEvidence withHosts(List<HostClaims.Reply> replies) {

@@ -14,17 +14,18 @@ import dev.quorate.manager.host.fence.ClaimRecord;
 /// @param notCompared each source that could not be read, with the cause
 /// @param abandoned the newer settings that are not available, so that the takeover needs an
 // override
-/// @param newCas whether the members trust CAs that are not available
-/// @param newSigningKey whether another key has replaced the signing key
 import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
+/// @param newCas whether the members trust CAs that are not available
+/// @param newSigningKey whether the signing key has leaked, or another key has replaced it
 public record TakeoverPlan(
         String cluster,
         List<SpecDiff.Change> changes,
@@ -37,13 +38,24 @@ public record TakeoverPlan(
         @JsonIgnore Inputs inputs) {
     /// @param outdated whether any token has settings that the state lacked
     public record Inputs(
-            ClaimRecord own, ClusterSpec spec, List<ObservedToken> tokens, boolean outdated) {}
+            ClaimRecord own,
+            ClusterSpec spec,
+            List<ObservedToken> tokens,
+            boolean outdated,
+            Optional<Instant> leakedSince) {}
 
     /// @param known the spec of `own`
     /// @param spec the result of [TakeoverEvidence#newestSpec]
+    /// @param leakedSince if present, the store's tokens are exceeded but not believed
     static TakeoverPlan of(
-            ClaimRecord own, ClusterSpec known, ClusterSpec spec, TakeoverEvidence evidence) {
-        List<ObservedToken> newer = unknownTo(own, evidence.tokens());
+            ClaimRecord own,
+            ClusterSpec known,
+            ClusterSpec spec,
+            TakeoverEvidence evidence,
+            Optional<Instant> leakedSince) {
+        boolean leaked = leakedSince.isPresent();
+        List<ObservedToken> newer =
+                unknownTo(own, leaked ? evidence.tokensOnHosts() : evidence.tokens());
         ClaimRecord updated = withStoredSpec(own, evidence);
         List<ObservedToken> unavailable = unknownTo(updated, newer);
         Optional<String> abandoned = Optional.empty();
@@ -53,7 +65,7 @@ public record TakeoverPlan(
             abandoned = Optional.of(conflict.missingSettings());
             newCas =
                     spec.can(Capability.ISSUE_CERTIFICATES) && conflict.lacks(SettingsVersion::cas);
-        } else if (evidence.unknownSuccessor()) {
+        } else if (evidence.unknownSuccessor() && !leaked) {
             abandoned = Optional.of("an unknown key claims to have replaced the signing key");
         }
         return new TakeoverPlan(
@@ -64,8 +76,8 @@ public record TakeoverPlan(
                 evidence.notCompared(),
                 abandoned,
                 newCas,
-                evidence.unknownSuccessor(),
-                new Inputs(own, spec, evidence.tokens(), !newer.isEmpty()));
+                evidence.unknownSuccessor() || leaked,
+                new Inputs(own, spec, evidence.tokens(), !newer.isEmpty(), leakedSince));
     }
 
     private static List<ObservedToken> unknownTo(ClaimRecord record, List<ObservedToken> tokens) {

@@ -8,7 +8,6 @@ import java.util.random.RandomGenerator;
 ///
 /// @param id 6 random hexadecimal digits, which order two claims with the same number
 /// @param machine the host name of the manager, shortened to 24 characters; only for messages
-
 public record Claim(long number, String id, String machine) implements Comparable<Claim> {
     /// The claim of the manager that has created or adopted the cluster.
     public static final Claim FIRST = new Claim(0, "000000", "");

@@ -7,14 +7,14 @@ import dev.quorate.Subcommand;
 
 import java.util.ArrayList;
 import java.util.Collections;
-/// The evidence that a manager was replaced, or that its state is outdated.
-///
-/// @param tokens those that the manager does not admit; at least one
-/// @param hasEscrow whether the spec has escrow recipients
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 
+/// The evidence that a manager was replaced, or that its state is outdated.
+///
+/// @param tokens those that the manager does not admit; at least one
+/// @param hasEscrow whether the spec has escrow recipients
 public record ClaimConflict(
         String cluster, ClaimRecord own, List<ObservedToken> tokens, boolean hasEscrow) {
     /// The name with which `--override` goes back to older settings.

@@ -41,9 +41,17 @@ public record ClaimRecord(
         return new FencingToken(claim, settings());
     }
 
-    /// Returns whether this manager may change a host or a store that has recorded the token.
+    /// Returns whether this manager may change a host or a store that has recorded the token. A
+    /// predecessor that has kept changing its spec in isolation does not outrank its successor. Its
+    /// new CAs or recipients do.
     public boolean admits(FencingToken recorded) {
-        return !recorded.claim().replaces(claim) && descendsFrom(recorded.settings());
+        if (recorded.claim().replaces(claim)) {
+            return false;
+        }
+        boolean knownKeys =
+                versions.stream().anyMatch(own -> own.keys().equals(recorded.settings().keys()));
+        return descendsFrom(recorded.settings())
+                || (claim.number() > recorded.claim().number() && knownKeys);
     }
 
     /// Returns whether the settings are the current ones or an ancestor of them.
@@ -78,7 +86,9 @@ public record ClaimRecord(
     /// Returns the assignments that precede `claim.sh`.
     public String shellVariables() {
         String ancestors =
-                versions.stream().map(SettingsVersion::label).collect(Collectors.joining(" "));
+                versions.stream()
+                        .map(version -> version.label() + ":" + version.keys())
+                        .collect(Collectors.joining(" "));
         return "token='%s' ancestors='%s'\n".formatted(token().text(), ancestors);
     }
 }

@@ -3,7 +3,6 @@ package dev.quorate.manager.host.fence;
 import java.io.IOException;
 
 /// The manager on whose behalf a host is changed.
-
 public interface Claimant {
     /// Returns the claim and the settings as they are now. They are durable before any host sees
     /// them, so that a crash never locks this manager out.

@@ -6,7 +6,6 @@ import java.util.regex.Pattern;
 
 /// The claim and the settings version under which a manager has changed a host or written to a
 /// store.
-
 public record FencingToken(Claim claim, SettingsVersion settings) {
     /// Orders by the claim first, so that an isolated manager cannot outrank its successor by
     /// changing its spec.

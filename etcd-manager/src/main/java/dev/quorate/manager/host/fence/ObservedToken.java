@@ -13,4 +13,8 @@ public record ObservedToken(FencingToken token, String source) {
     public static ObservedToken inStore(FencingToken token) {
         return new ObservedToken(token, STORE);
     }
+
+    public boolean fromStore() {
+        return source.equals(STORE);
+    }
 }

@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 ///   state agree
 /// @param cas changes with the CAs that the members trust
 /// @param recipients changes with the recipients of the backups and of the escrow
-
 public record SettingsVersion(long number, String id, String cas, String recipients) {
     /// Precedes the first version.
     public static final SettingsVersion NONE = new SettingsVersion(0, "000000", "000000", "000000");
@@ -23,5 +22,10 @@ public record SettingsVersion(long number, String id, String cas, String recipie
     /// Returns the part that identifies the version, as in `7:3fa9c0`.
     String label() {
         return number + ":" + id;
+    }
+
+    /// Returns the part that changes with the CAs and the recipients.
+    String keys() {
+        return cas + ":" + recipients;
     }
 }

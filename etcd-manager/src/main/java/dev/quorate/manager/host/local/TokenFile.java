@@ -12,12 +12,12 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
-/// Keeps the token of a cluster's manager next to a data directory on this machine.
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
+/// Keeps the token of a cluster's manager next to a data directory on this machine.
 record TokenFile(String clusterUid, Claimant manager) {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
 

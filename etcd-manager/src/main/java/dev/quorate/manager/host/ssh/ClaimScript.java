@@ -10,10 +10,10 @@ import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
-/// Sends a manager's token with a script, and interprets the refusal of `claim.sh`.
 import java.time.Duration;
 import java.util.Optional;
 
+/// Sends a manager's token with a script, and interprets the refusal of `claim.sh`.
 record ClaimScript(Claimant manager, HostSpec host) {
     /// Only a token is written, so a dead host must not delay a command for long.
     static final Duration CLAIM_MAX = Duration.ofSeconds(15);

@@ -159,8 +159,23 @@ public record ClaimState(StoredClusterState state) implements Claimant {
         if (!newer.equals(known) && writable()) {
             newerFile().write(new NewerTokens(1, newer), StateStore.Durability.DEFERRED);
         }
+        return Optional.of(conflictWith(own, newer));
+    }
+
+    /// Refuses like [#require], but keeps no token. That on an adopted node may be from an
+    /// unrelated manager, which must not stop this one's backups.
+    public void requireAdmitted(List<ObservedToken> observed) throws IOException {
+        ClaimRecord own = current();
+        List<ObservedToken> newer = contradicting(own, observed);
+        if (!newer.isEmpty()) {
+            throw conflictWith(own, newer).error();
+        }
+    }
+
+    private ClaimConflict conflictWith(ClaimRecord own, List<ObservedToken> newer)
+            throws IOException {
         boolean hasEscrow = !new SettingsFiles(state).spec().backup().escrow().isEmpty();
-        return Optional.of(new ClaimConflict(state.name(), own, newer, hasEscrow));
+        return new ClaimConflict(state.name(), own, newer, hasEscrow);
     }
 
     /// Returns the newest such token of each source.

@@ -1,7 +1,6 @@
 package dev.quorate.manager.state.directory;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-/// Derives a settings version from the files in a cluster's state, so that no change can bypass it.
 
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.host.fence.SettingsVersion;
@@ -14,9 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.TreeSet;
 
+/// Derives a settings version from the files in a cluster's state, so that no change can bypass it.
 record SettingsFiles(StoredClusterState state) {
     private static final int ID_LENGTH = 6;
 
@@ -39,15 +38,15 @@ record SettingsFiles(StoredClusterState state) {
     /// @param origin distinguishes this version from others with the same number
     SettingsVersion version(long number, String origin) throws IOException {
         ClusterSpec spec = spec();
-        List<String> cas =
+        String cas =
                 spec.can(Capability.ISSUE_CERTIFICATES)
-                        ? state.openPki().rotation().trustedSerialNumbers()
-                        : List.of();
+                        ? state.openPki().rotation().describeCas()
+                        : "";
         String recipients =
                 new TreeSet<>(spec.backup().recipients())
                         + " "
                         + new TreeSet<>(spec.backup().escrow());
-        return new SettingsVersion(number, id(origin), id(cas.toString()), id(recipients));
+        return new SettingsVersion(number, id(origin), id(cas), id(recipients));
     }
 
     private static String id(String text) {

@@ -10,7 +10,10 @@ admits() (
     set -- ${token%:*:*:*:*:*} $1
     [ "$1" -ge "$3" ] || return 1
     [ "$1" -gt "$3" ] || [ $((0x$2)) -ge $((0x$4)) ] || return 1
-    case " $ancestors " in *" $5:$6 "*) return 0 ;; esac
+    case " $ancestors " in
+        *" $5:$6:"*) return 0 ;;
+        *":$7:$8 "*) [ "$1" = "$3" ] || return 0 ;;
+    esac
     [ "$5" -lt "${ancestors%%:*}" ]
 )
 

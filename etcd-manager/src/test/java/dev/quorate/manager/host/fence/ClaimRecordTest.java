@@ -29,13 +29,15 @@ class ClaimRecordTest {
         "9:8000e0:6:000006, false",
         "9:8000e0:5:abcdef, false",
         "9:8000e0:3:abcdef, false",
-        "8:000000:15:000005, false",
+        "8:000000:15:000005, true",
+        "8:000000:15:000005:0000ca:eeeeee:old, false",
+        "8:000000:15:000005:cacaca:0000ee:old, false",
         "$(exit 1), true",
         "99999999999999999999:000000:5:000005, true"
     })
     void managerAndHostScriptApplyTheSameRule(
             String start, boolean admitted, @TempDir Path directory) throws Exception {
-        String recorded = start + ":cacaca:eeeeee:";
+        String recorded = start.endsWith(":old") ? start : start + ":cacaca:eeeeee:";
         Path link = Files.createSymbolicLink(directory.resolve("claim"), Path.of(recorded));
         String script =
                 HostScript.of(

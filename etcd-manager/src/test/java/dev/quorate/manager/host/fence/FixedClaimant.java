@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /// A manager whose claim and settings never change.
-
 public record FixedClaimant(ClaimRecord current) implements Claimant {
     /// Returns a manager with the settings versions 3 to 5.
     public static FixedClaimant withClaim(long number) {
