@@ -6,8 +6,6 @@ import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.tests.fixture.AgeKeys;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.gameday.Scenario;
-/// A game day on which something old comes back: a manager, a copy of the state, or objects in the
-// store. [ModelTls] and [StoreAudit] have its invariants.
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -19,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
+/// A game day on which something old comes back: a manager, a copy of the state, or objects in the
+/// store. [ModelTls] and [StoreAudit] have its invariants.
 final class ManagerDay {
     /// The objects that each change of settings replaces.
     private static final List<String> MUTABLE =

@@ -4,8 +4,6 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
-/// Checks each write to the store: a replaced manager only adds, and no retired recipient or
-// signing key returns.
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.manager.simulation.ModelSite;
@@ -15,6 +13,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
+/// Checks each write to the store: a replaced manager only adds, and no retired recipient or
+/// signing key returns.
 final class StoreAudit {
     private final ModelSite site;
     private final Set<List<String>> retiredRecipients = ConcurrentHashMap.newKeySet();

@@ -17,14 +17,14 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecWriter;
 
 import java.io.IOException;
-/// Reads and writes the tokens of one cluster in a store. `claim.json` has the newest, with its
-// spec. Every backup has one too, which reveals a `claim.json` that was deleted or put back.
 import java.nio.file.NoSuchFileException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
+/// Reads and writes the tokens of one cluster in a store. `claim.json` has the newest, with its
+/// spec. Every backup has one too, which reveals a `claim.json` that was deleted or put back.
 public record StoreClaims(
         BackupStore store, BackupRepository repository, VerifyingKey trusted, String uid) {
     /// No manager counts this far. Without a limit, a leaked key could sign a claim that no

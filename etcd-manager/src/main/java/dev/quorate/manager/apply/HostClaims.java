@@ -13,12 +13,12 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 
 import java.io.IOException;
-/// Reads and writes the tokens on all hosts of a managed or adopted cluster at once. A host that
-// fails does not stop the others.
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
+/// Reads and writes the tokens on all hosts of a managed or adopted cluster at once. A host that
+/// fails does not stop the others.
 public record HostClaims(
         ClusterSpec spec,
         List<HostSpec> targets,

@@ -11,14 +11,6 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
-/// Decides before each step whether this manager may still change the cluster. Hosts refuse an
-// earlier manager by themselves, but etcd's membership API does not.
-///
-/// 1. A replaced or outdated manager takes no step.
-/// 2. A new or reinstalled host accepts any manager. The daemon therefore changes certificates and
-// the membership only if a majority of the members' hosts admit it.
-/// 3. Changed settings reach the store before they reach a host. Only a CA rotation stops if that
-// fails.
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -35,6 +27,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
+/// Decides before each step whether this manager may still change the cluster. Hosts refuse an
+/// earlier manager by themselves, but etcd's membership API does not.
+///
+/// 1. A replaced or outdated manager takes no step.
+/// 2. A new or reinstalled host accepts any manager. The daemon therefore changes certificates and
+///    the membership only if a majority of the members' hosts admit it.
+/// 3. Changed settings reach the store before they reach a host. Only a CA rotation stops if that
+///    fails.
 /// 4. Hosts that have missed a takeover or a change of settings receive the current token.
 public final class ManagerFence {
     /// The name with which `--override` rotates the CAs while the escrow cannot be updated.

@@ -26,7 +26,7 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
     public static SystemdNode read(ExternalNode shell, String name)
             throws IOException, InterruptedException {
         HostSpec host = shell.host();
-        String cluster = shell.manager().cluster();
+
         var unit = EtcdUnit.parse(shell.call("inspect " + name, "describe", name));
         if (unit.get("LoadState").equals("not-found")) {
             throw ErrorCode.NODE_EMPTY.error(

@@ -20,8 +20,6 @@ import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
-/// Exchanges tokens between a manager, its backup store and its hosts. A store that does not
-// respond delays each call by at most 15 seconds, and fails none.
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,6 +30,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
+/// Exchanges tokens between a manager, its backup store and its hosts. A store that does not
+/// respond delays each call by at most 15 seconds, and fails none.
 public record ClaimService(StoreOpener stores) implements ClusterConnector.Publisher {
     private static final Duration STORE_TIMEOUT = Duration.ofSeconds(15);
 

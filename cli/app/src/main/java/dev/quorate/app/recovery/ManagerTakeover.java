@@ -12,21 +12,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangePlan;
-/// Makes this manager the only one that may change a cluster. It needs no majority and no store.
-// [ManagerRecovery] takes the same steps with a state from the escrow.
-///
-/// [#plan] changes nothing:
-///
-/// 1. Read the tokens in the store and on the hosts, and take a newer signed spec from the store.
-/// 2. Refuse if there are newer settings that are not available, unless the operator overrides
-// that.
-///
-/// [#apply] then takes over:
-///
-/// 3. Write the spec. If the members trust CAs that the state lacks, replace the state's CAs,
-// because they were retired.
-/// 4. Raise the claim above all tokens. **This is the point of no return:** any later command and
-// the daemon send the new claim.
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.backup.format.WriterId;
@@ -53,6 +38,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
+/// Makes this manager the only one that may change a cluster. It needs no majority and no store.
+/// [ManagerRecovery] takes the same steps with a state from the escrow.
+///
+/// [#plan] changes nothing:
+///
+/// 1. Read the tokens in the store and on the hosts, and take a newer signed spec from the store.
+/// 2. Refuse if there are newer settings that are not available, unless the operator overrides
+///    that.
+///
+/// [#apply] then takes over:
+///
+/// 3. Write the spec. If the members trust CAs that the state lacks, replace the state's CAs,
+///    because they were retired.
+/// 4. Raise the claim above all tokens. **This is the point of no return:** any later command and
+///    the daemon send the new claim.
 /// 5. Replace a signing key that has leaked or has an unknown successor.
 /// 6. Record the claim in the store and on the hosts. Those that are unreachable get it later.
 /// 7. With new CAs, give each member new certificates, and restart it.

@@ -6,14 +6,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.ClaimRecord;
-/// How a manager takes over a cluster, from its existing state or from an escrow. Planning changes
-// nothing.
-///
-/// @param changes how the spec differs from that of the state or the escrow
-/// @param recipients for whom new backups are encrypted; empty if they are not
-/// @param notCompared each source that could not be read, with the cause
-/// @param abandoned the newer settings that are not available, so that the takeover needs an
-// override
 import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.Capability;
@@ -24,6 +16,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
+/// How a manager takes over a cluster, from its existing state or from an escrow. Planning changes
+/// nothing.
+///
+/// @param changes how the spec differs from that of the state or the escrow
+/// @param recipients for whom new backups are encrypted; empty if they are not
+/// @param notCompared each source that could not be read, with the cause
+/// @param abandoned the newer settings that are not available, so that the takeover needs an
+///   override
 /// @param newCas whether the members trust CAs that are not available
 /// @param newSigningKey whether the signing key has leaked, or another key has replaced it
 public record TakeoverPlan(

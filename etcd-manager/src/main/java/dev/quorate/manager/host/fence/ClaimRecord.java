@@ -1,17 +1,17 @@
 package dev.quorate.manager.host.fence;
 
 import java.util.List;
-/// A manager's claim and the history of its settings. [#admits] is the one rule that tells a
-// current manager from an earlier one; `claim.sh` applies it on servers.
-///
-/// @param versions oldest first, and never empty. Any lower number counts as an ancestor
-/// @param digest of the files that the last version stands for
-/// @param inherits whether the state was made from a spec file and a signing key, and has yet to
-// learn its token from the store
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+/// A manager's claim and the history of its settings. [#admits] is the one rule that tells a
+/// current manager from an earlier one; `claim.sh` applies it on servers.
+///
+/// @param versions oldest first, and never empty. Any lower number counts as an ancestor
+/// @param digest of the files that the last version stands for
+/// @param inherits whether the state was made from a spec file and a signing key, and has yet to
+///   learn its token from the store
 public record ClaimRecord(
         int format, Claim claim, List<SettingsVersion> versions, String digest, boolean inherits) {
     public static final ClaimRecord NONE =

@@ -28,14 +28,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
-/// Keeps a manager's [ClaimRecord], and the tokens that contradict it. Daemons that share the state
-// share both.
-///
-/// A contradicting token is kept until a takeover, so that a manager stays deposed when the
-// evidence becomes unreachable.
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
+/// Keeps a manager's [ClaimRecord], and the tokens that contradict it. Daemons that share the state
+/// share both.
+///
+/// A contradicting token is kept until a takeover, so that a manager stays deposed when the
+/// evidence becomes unreachable.
 public record ClaimState(StoredClusterState state) implements Claimant {
     /// The name of the [ClaimRecord] in the state and in the escrow.
     public static final String FILE = "claim.json";
