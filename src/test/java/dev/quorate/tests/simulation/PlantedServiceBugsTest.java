@@ -3,6 +3,8 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.manager.simulation.Violation;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +95,13 @@ class PlantedServiceBugsTest {
                             RecoveryScenariosTest.class,
                             "outdatedSpecNeitherRemovesMembersNorDowngrades"),
                     new Bug(
+                            "cluster/ChangeService",
+                            "new ClaimService(repositories.stores()).requireCurrent(cluster,"
+                                    + " progress);",
+                            "",
+                            ManagerScenariosTest.class,
+                            "quorumRecoveryRefusesACopyFromBeforeARotation"),
+                    new Bug(
                             "status/Diagnoser",
                             "incomplete.map(Refuse::remedy)",
                             "Optional.empty()",
@@ -147,7 +156,7 @@ class PlantedServiceBugsTest {
         assertThatThrownBy(() -> play(bug, directory))
                 .isInstanceOf(InvocationTargetException.class)
                 .rootCause()
-                .isInstanceOf(AssertionError.class);
+                .isInstanceOfAny(AssertionError.class, Violation.class);
     }
 
     /// Shows that the class loader alone makes no scenario fail.

@@ -259,7 +259,12 @@ class RecoveryScenariosTest {
             story.deployment.manager.rollBackState(copy);
 
             assertThat(story.run("cluster apply").expect(6).err()).contains("cluster take-over");
-            story.run("cluster take-over").expect(0);
+            // Without a newer spec in the store, the operator can only go back.
+            Files.delete(story.deployment.store().resolve("prod/claim.json"));
+            Files.delete(story.deployment.store().resolve("prod/cluster.json"));
+            story.run("cluster take-over" + ManagerDay.GO_BACK).expect(0);
+
+            assertThat(story.run("cluster apply").expect(6).err()).contains("cluster scale 5");
             story.run(story.backUp()).expect(0);
 
             assertThat(story.expect("HEALTHY").path("members").findValuesAsString("version"))

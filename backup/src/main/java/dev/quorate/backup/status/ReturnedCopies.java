@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/// What the manager knows about the quarantined data of members that have outlived an in-place
+/// Records the examination of the quarantined data of members that have outlived an in-place
 /// restore. Each copy is named `HOST/DIRECTORY`.
 ///
 /// This record can be rebuilt. The hosts show the copies, and a copy that it lacks counts as

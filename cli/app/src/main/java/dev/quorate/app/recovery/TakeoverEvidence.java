@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What the hosts and the store say about the other managers of a cluster.
+/// The evidence on the hosts and in the store about the other managers of a cluster.
 ///
 /// @param spec the newest signed spec in the store
 /// @param unknownSuccessor whether an untrusted key claims to have replaced the signing key

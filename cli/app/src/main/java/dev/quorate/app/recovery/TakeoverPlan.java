@@ -16,8 +16,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/// How a manager takes over a cluster, from its existing state or from an escrow. Planning changes
-/// nothing.
+/// The plan by which a manager takes over a cluster, from its existing state or from an escrow.
+/// Planning changes nothing.
 ///
 /// @param changes how the spec differs from that of the state or the escrow
 /// @param recipients for whom new backups are encrypted; empty if they are not

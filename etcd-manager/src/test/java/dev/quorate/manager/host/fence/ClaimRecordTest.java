@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostScript;
+import dev.quorate.manager.simulation.FixedClaimant;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
