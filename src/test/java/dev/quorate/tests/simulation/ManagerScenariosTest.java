@@ -177,6 +177,35 @@ class ManagerScenariosTest {
     }
 
     @Test
+    void takeoverEndorsesNothingThatARetiredKeyHasSigned() throws IOException {
+        Story.play(story -> {
+            String earlier = story.run("backup now -o json").json().required("id").asString();
+            Path copy = copyState(story);
+            story.run("certs rotate-signing-key").expect(0);
+            story.deployment.manager.rollBackState(copy);
+            story.deployment.pass(3);
+            String later = story.run("backup now -o json").json().required("id").asString();
+
+            story.run("cluster take-over" + ManagerDay.GO_BACK).expect(0);
+
+            assertThat(story.run("backup list").out()).contains(earlier).doesNotContain(later);
+            story.run("backup now").expect(0);
+        });
+    }
+
+    @Test
+    void recoveryReplacesAnOutdatedStateThatWasNeverCompared() throws IOException {
+        Story.play(story -> {
+            Path copy = copyState(story);
+            story.run("cluster scale 5").expect(0);
+            story.deployment.manager.rollBackState(copy);
+
+            assertThat(story.run(story.day.recoverManager()).expect(0).err())
+                    .contains("Moved the outdated state");
+        });
+    }
+
+    @Test
     void takeoverAfterALeakIgnoresTheForgedClaimAndSpec() throws IOException {
         Story.play(story -> {
             var state = new StoredClusterState(story.deployment.home().resolve("clusters/prod"));

@@ -30,6 +30,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +48,7 @@ public final class EndorsementScan {
     private final RepositoryLayout layout;
     private final VerifyingKey current;
     private final Optional<Instant> leakedSince;
+    private final List<VerifyingKey> successors = new ArrayList<>();
     private final Set<Sha256> endorsed = new HashSet<>();
     private final Set<BackupId> backups = new HashSet<>();
     private final Set<BackupId> excludedBackups = new TreeSet<>();
@@ -66,7 +68,7 @@ public final class EndorsementScan {
             int excludedObjects,
             List<String> excludedBackups) {}
 
-    private record Found(ObjectKey key, Sha256 content, boolean sinceLeak) {}
+    private record Found(ObjectKey key, Sha256 content, boolean excluded) {}
 
     /// Adds the objects of one store.
     ///
@@ -88,6 +90,12 @@ public final class EndorsementScan {
                     });
         }
         return any.get();
+    }
+
+    /// Also excludes what an earlier successor of the key has not endorsed. Call this before
+    /// [#add].
+    public void respect(VerifyingKey successor) {
+        successors.add(successor);
     }
 
     public DigestSet endorsed() {
@@ -113,14 +121,14 @@ public final class EndorsementScan {
             BackupStore store, StoreAddress address, RecordIndex index, RecordIndex.Pass copies) {}
 
     private void record(Found found) {
-        Set<Sha256> digests = found.sinceLeak() ? excluded : endorsed;
+        Set<Sha256> digests = found.excluded() ? excluded : endorsed;
         if (digests.size() > SigningKey.ENDORSED_MAX) {
             // A forger can add any number of objects. The caller refuses a list of this size.
             return;
         }
         digests.add(found.content());
         if (found.key().text().startsWith(layout.snapshots())) {
-            Set<BackupId> ids = found.sinceLeak() ? excludedBackups : backups;
+            Set<BackupId> ids = found.excluded() ? excludedBackups : backups;
             RepositoryLayout.parseBackupKey(found.key(), layout.snapshots())
                     .filter(place -> place.name().equals(RepositoryLayout.MANIFEST))
                     .ifPresent(place -> ids.add(place.id()));
@@ -135,7 +143,8 @@ public final class EndorsementScan {
                         new Found(
                                 object.key(),
                                 signed.content(),
-                                writtenSinceLeak(source, object.key())));
+                                successors.stream().anyMatch(signed::isRevokedBy)
+                                        || writtenSinceLeak(source, object.key())));
             }
         } catch (UnreadableException failure) {
             unread.add(failure);

@@ -67,12 +67,12 @@ public record Endorsements(BackupStore store, RepositoryLayout layout) {
         }
     }
 
-    boolean isPublished(VerifyingKey key) throws IOException {
+    public boolean isPublished(VerifyingKey key) throws IOException {
         return key.restrictsPredecessors() && read(layout.endorsement(key, 0)).isPresent();
     }
 
     /// Returns a key with the endorsements that it has stored.
-    VerifyingKey addTo(VerifyingKey key) throws IOException {
+    public VerifyingKey addTo(VerifyingKey key) throws IOException {
         VerifyingKey complete = key;
         for (int part = 0; part <= SigningKey.ENDORSED_MAX / PART_DIGESTS; part++) {
             Optional<VerifyingKey> found = read(layout.endorsement(key, part));

@@ -313,7 +313,8 @@ public final class Escrow {
                     "it is signed by a key that --trust does not name",
                     Remedy.check(
                             "pass the fingerprint from your copy of the runbook with --trust"
-                                    + " FINGERPRINT; if you did, the escrow is forged"));
+                                + " FINGERPRINT; if you did, the signing key was rotated since, or"
+                                + " the escrow is forged"));
         }
         return new Opened(signed, sha256(bytes));
     }

@@ -123,7 +123,11 @@ record RepositoryOwnership(
             if (!FencedStore.mayOverwrite(store)) {
                 return Optional.empty();
             }
+            boolean ofPredecessor = namesReplacedKey(key.verifyingKey());
             store.put(layout.clusterManifest(), content, PutCondition.ALWAYS);
+            if (ofPredecessor) {
+                return Optional.empty();
+            }
         }
         return owner.untrusted();
     }

@@ -54,7 +54,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         /// Describes the claim for the operator. It does not name the new key, which may be an
         /// attacker's.
         public String text() {
-            return "another manager took over the backups with a new signing key";
+            return "a rotation or a takeover has continued the backups with a new signing key";
         }
 
         /// Returns the remedy for a forged record.

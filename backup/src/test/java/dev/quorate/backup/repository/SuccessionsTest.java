@@ -79,7 +79,7 @@ class SuccessionsTest {
 
         assertThat(lastRevision(trust(first))).isEqualTo(oldest.revision() + 20);
         assertThat(stored.backups.successions().replacement(trust(first)).orElseThrow().text())
-                .contains("another manager took over")
+                .contains("with a new signing key")
                 .doesNotContain("SHA256:");
         assertThat(lastRevision(trust(first, second))).isEqualTo(oldest.revision() + 40);
         assertThat(stored.backups.successions().replacement(trust(first, second))).isEmpty();

@@ -84,7 +84,8 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
                     new Result(false, plan, warnings),
                     output.format,
                     _ -> terminal.data(subject(cluster) + " is now managed from this machine"));
-            terminal.next(afterNewCas(plan).then(Subcommand.CLUSTER_STATUS.on(cluster.name())));
+            terminal.next(
+                    afterNewCas(plan, warnings).then(Subcommand.CLUSTER_STATUS.on(cluster.name())));
             return warnings.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
@@ -124,8 +125,8 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
         }
         if (plan.newSigningKey() && plan.inputs().leakedSince().isEmpty()) {
             terminal.warning(
-                    "the new key endorses everything that the old key has signed; if that key has"
-                            + " leaked, cancel, and add --leaked-since TIME");
+                    "the new key endorses the backups from before the old key was replaced; if the"
+                            + " old key has leaked, cancel, and add --leaked-since TIME");
         }
     }
 
@@ -138,13 +139,21 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
     }
 
     /// Returns what the clients need if the CAs were replaced.
-    public static Remedy afterNewCas(TakeoverPlan plan) {
+    public static Remedy afterNewCas(TakeoverPlan plan, List<String> warnings) {
         if (!plan.newCas()) {
             return Remedy.NONE;
         }
-        return Subcommand.CERTS_ISSUE
-                .on(plan.cluster())
-                .with("NAME", "--out", "DIR")
-                .comment("for every client");
+        Remedy issue =
+                Subcommand.CERTS_ISSUE
+                        .on(plan.cluster())
+                        .with("NAME", "--out", "DIR")
+                        .comment("for every client");
+        if (warnings.isEmpty()) {
+            return issue;
+        }
+        return issue.then(
+                Subcommand.CERTS_ROTATE_CA_FINISH
+                        .on(plan.cluster())
+                        .comment("if a member lacks the new CAs, once its host is back"));
     }
 }

@@ -165,7 +165,8 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         }
         cluster.warnings().forEach(warning -> terminal.warning(Text.printable(warning)));
         if (!change.dryRun) {
-            terminal.next(ClusterTakeOverCommand.afterNewCas(cluster.takeover()));
+            terminal.next(
+                    ClusterTakeOverCommand.afterNewCas(cluster.takeover(), cluster.warnings()));
         }
         cluster.status()
                 .ifPresent(status -> {

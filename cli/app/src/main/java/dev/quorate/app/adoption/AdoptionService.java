@@ -747,9 +747,13 @@ public record AdoptionService(
             throw ErrorCode.NOT_APPLICABLE.error(
                     "cannot forget cluster \"%s\": Quorate manages its members and certificates"
                             .formatted(cluster.name()),
-                    Subcommand.CLUSTER_DESTROY
-                            .on(cluster.name())
-                            .comment("stops it and quarantines its data"));
+                    Remedy.check(
+                                    "to retire this machine, first take the cluster over on another"
+                                            + " one (docs/guide/managers.md)")
+                            .or(
+                                    Subcommand.CLUSTER_DESTROY
+                                            .on(cluster.name())
+                                            .comment("stop the cluster, and quarantine its data")));
         }
         return cluster.record().state() != State.DESTROYED;
     }

@@ -89,6 +89,11 @@ public final class SuccessorKey {
         replaced.addAll(rivals);
     }
 
+    /// See [EndorsementScan#respect].
+    public void respect(VerifyingKey earlierSuccessor) {
+        scan.respect(earlierSuccessor);
+    }
+
     public EndorsementScan.Summary summary() {
         return scan.summary();
     }

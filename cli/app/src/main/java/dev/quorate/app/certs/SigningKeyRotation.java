@@ -24,6 +24,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.EndorsementScan;
+import dev.quorate.backup.repository.Endorsements;
 import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.CurrentSigner;
@@ -154,16 +155,17 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
                 HeldLock lock = CurrentSigner.lockForRotation(cluster, caller.user(), lockTimeout);
                 ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
             SuccessorKey successor = scan(cluster, store, leakedSince, progress);
-            successor.depose(store.repository().successions().rivals(currentKey(cluster)));
+
             Plan done = describe(cluster, successor);
             done.warnings().forEach(progress::warning);
             // The records come first. Until the key is installed, the old one counts as replaced,
             // so a rerun gets here again.
             SigningKey key = successor.key();
+            successor.write(repository -> repository.endorsements().publish(key), progress);
             successor.write(repository -> repository.successions().impose(key), progress);
             install(cluster, successor, lock, caller, progress);
             cluster.state().claims().recordUnknownSuccessor(Optional.empty());
-            if (leakedSince.isPresent()) {
+            if (done.objects().excludedObjects() > 0) {
                 recordExclusion(cluster, key);
             }
             return result(cluster, done, Optional.empty());
@@ -259,6 +261,16 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
                         currentKey(cluster),
                         leakedSince,
                         cluster.state().store().shared());
+        List<VerifyingKey> rivals = store.repository().successions().rivals(currentKey(cluster));
+        successor.depose(rivals);
+        Endorsements lists = store.repository().endorsements();
+        for (VerifyingKey rival : rivals) {
+            // What a retired key has signed since stays untrusted. After a leak, the rival may be
+            // the forger, so the time decides instead.
+            if (leakedSince.isEmpty() && lists.isPublished(rival)) {
+                successor.respect(lists.addTo(rival));
+            }
+        }
         Optional<StoreAddress> secondary = cluster.spec().backup().secondary();
         try (var _ = progress.task("Reading the signatures in the backup store")) {
             successor.scanPrimary(store.address(), store.store(), store.repository().index());

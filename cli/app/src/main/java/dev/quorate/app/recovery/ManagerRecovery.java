@@ -61,15 +61,15 @@ import java.util.Optional;
 /// [#plan] writes nothing. For each cluster in the store, it takes these steps, and skips the
 /// cluster if one refuses. An I/O error ends the whole plan.
 ///
-/// 1. Refuse a name that already has state here, unless that is outdated or an interrupted recovery
+/// 1. Decrypt the escrow, and require a signer that the operator trusts.
+/// 2. Refuse a name that already has state here, unless that is outdated or an interrupted recovery
 ///    has left it.
-/// 2. Decrypt the escrow, and require a signer that the operator trusts.
 /// 3. Compare the escrow with the store and the hosts. Take a newer signed spec, and refuse if
 ///    other settings are newer.
 ///
 /// [#apply] then recovers one cluster:
 ///
-/// 4. Under the manager's lock, repeat step 1, retire an outdated state, mark the state as
+/// 4. Under the manager's lock, retire an outdated state, repeat step 2, mark the state as
 ///    incomplete, and record the keys of unknown SSH hosts.
 /// 5. Install the keys and the spec, raise the claim, and write the cluster record last. **This is
 ///    the point of no return:** other commands now see the cluster, and a rerun keeps the installed
@@ -97,8 +97,13 @@ public record ManagerRecovery(
 
     /// @param escrowed the spec in the escrow
     /// @param putBack whether `escrow.json` describes a later escrow
+    /// @param replacesState whether this machine has an outdated state of the cluster
     public record Candidate(
-            Escrow.Opened escrow, ClusterSpec escrowed, TakeoverPlan takeover, boolean putBack) {
+            Escrow.Opened escrow,
+            ClusterSpec escrowed,
+            TakeoverPlan takeover,
+            boolean putBack,
+            boolean replacesState) {
         /// Returns the newest signed spec, with the store that was given.
         private ClusterSpec spec() {
             return takeover.inputs().spec();
@@ -175,14 +180,14 @@ public record ManagerRecovery(
         StoredClusterState state = directory.newCluster(name);
         var warnings = new ArrayList<String>();
         try (var _ = directory.lock()) {
-            requireUnused(state);
-            if (directory.cluster(name).isPresent() && state.claims().conflict().isPresent()) {
+            if (candidate.replacesState()) {
                 progress.note(
                         "Moved the outdated state to "
                                 + ManagerTakeover.retire(
                                         directory, state, connector.clock().instant()));
                 state = directory.newCluster(name);
             }
+            requireUnused(state);
             markIncomplete(state);
             trustHosts(candidate, state, warnings);
             if (directory.cluster(name).isEmpty()) {
@@ -220,7 +225,7 @@ public record ManagerRecovery(
             ManagerState directory, BackupRepository repository, ManagerTakeover.Request request)
             throws IOException, InterruptedException {
         String name = repository.cluster();
-        requireUnused(directory.clusterDirectory(name));
+
         Escrow.Opened escrow = openEscrow(repository);
         var reader = new SpecReader(directory.store());
         EscrowArchive archive = escrow.signed().archive();
@@ -239,6 +244,14 @@ public record ManagerRecovery(
                         .withKnown(directory.clusterDirectory(name));
         var plan =
                 TakeoverPlan.of(archive.claim(), escrowed, spec, evidence, request.leakedSince());
+        StoredClusterState existing = directory.clusterDirectory(name);
+        boolean replacesState =
+                directory.cluster(name).isPresent()
+                        && existing.record().uid().equals(record.uid())
+                        && evidence.contradicts(existing.claims().current());
+        if (!replacesState) {
+            requireUnused(existing);
+        }
         plan.requireAllowed(
                 request.override(),
                 "the escrow",
@@ -247,7 +260,7 @@ public record ManagerRecovery(
                                 + " versions, and check who can write to the store"));
         boolean putBack =
                 repository.escrow().newest(signer, record.createdAt()) > escrow.signed().sequence();
-        return new Candidate(escrow, escrowed, plan, putBack);
+        return new Candidate(escrow, escrowed, plan, putBack, replacesState);
     }
 
     /// Reads the hosts' tokens with the escrowed host keys, without writing to the state.
@@ -317,9 +330,7 @@ public record ManagerRecovery(
     }
 
     private static void requireUnused(StoredClusterState state) throws IOException {
-        if (EscrowArchive.wouldReplace(state)
-                && !state.store().exists(state.key(INCOMPLETE))
-                && state.claims().conflict().isEmpty()) {
+        if (EscrowArchive.wouldReplace(state) && !state.store().exists(state.key(INCOMPLETE))) {
             throw ErrorCode.CLUSTER_EXISTS.error(
                     "cluster \"%s\" already has state in %s"
                             .formatted(state.name(), state.store().location("")),

@@ -14,6 +14,7 @@ import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.Timeouts;
+import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.certs.CaRotation;
@@ -80,14 +81,7 @@ public record ManagerTakeover(
             TakeoverEvidence evidence =
                     stored.withHosts(cluster.hostClaims(spec).read()).withKnown(cluster.state());
             var plan = TakeoverPlan.of(own, known, spec, evidence, request.leakedSince());
-            // This lets the suggested recovery replace the state.
-            var _ =
-                    cluster.state()
-                            .claims()
-                            .compare(
-                                    cluster.can(Capability.PROVISION)
-                                            ? evidence.tokens()
-                                            : stored.tokens());
+
             plan.requireAllowed(request.override(), "this state", newerSource(spec));
             return plan;
         }
@@ -144,7 +138,27 @@ public record ManagerTakeover(
         var warnings = new ArrayList<String>();
         claimStore(cluster, plan, timeouts, caller, progress).ifPresent(warnings::add);
         warnings.addAll(claimHosts(cluster, plan, timeouts, caller, progress));
+        readSplitBrains(cluster);
         return warnings;
+    }
+
+    /// The earlier manager may have left a decision open.
+    private void readSplitBrains(Cluster cluster) throws InterruptedException {
+        try {
+            var _ =
+                    claims.callStore(
+                            cluster,
+                            repository -> {
+                                new InventoryService(claims.stores(), cluster)
+                                        .recordSplitBrains(
+                                                repository,
+                                                repository.catalog(),
+                                                cluster.pki().signer().verifyingKey());
+                                return true;
+                            });
+        } catch (OperatorException _) {
+            // Until the next scan, the hosts show the copies as unexamined.
+        }
     }
 
     /// Takes steps 3 and 4.

@@ -55,6 +55,10 @@ record TakeoverEvidence(
         return new TakeoverEvidence(tokens, Optional.empty(), unknownSuccessor, notCompared);
     }
 
+    boolean contradicts(ClaimRecord record) {
+        return !tokens.stream().map(ObservedToken::token).allMatch(record::admits);
+    }
+
     List<ObservedToken> tokensOnHosts() {
         return tokens.stream().filter(seen -> !seen.fromStore()).toList();
     }

@@ -386,7 +386,10 @@ public final class ClusterCollector implements ReconcileListener {
             boolean needsProbe =
                     earlier.type() == Condition.Type.AVAILABILITY
                             || earlier.type() == Condition.Type.REDUNDANCY;
-            if (needsProbe && found.stream().noneMatch(earlier::isSameFinding)) {
+            // A manager that is not current evaluates nothing else.
+            boolean unevaluated =
+                    found.stream().anyMatch(Condition::deposesManager) && !earlier.deposesManager();
+            if ((needsProbe || unevaluated) && found.stream().noneMatch(earlier::isSameFinding)) {
                 all.add(earlier);
             }
         }

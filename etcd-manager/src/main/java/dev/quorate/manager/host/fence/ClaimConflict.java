@@ -81,10 +81,14 @@ public record ClaimConflict(
         Remedy ifReplaced = retire.comment("retire this manager, if another one is in use");
         if (hasEscrow && lacks(SettingsVersion::cas)) {
             return recovery(cluster)
-                    .or(takeOver.comment("continue with this state"))
+                    .or(takeOver.comment("see how to continue if the escrow is lost"))
                     .or(ifReplaced);
         }
-        return takeOver.comment("updates this state, and manages the cluster from here")
+        return takeOver.comment("updates this state if only the spec is newer")
+                .or(
+                        hasEscrow
+                                ? recovery(cluster).comment("replace this state with the escrow")
+                                : Remedy.NONE)
                 .or(ifReplaced);
     }
 

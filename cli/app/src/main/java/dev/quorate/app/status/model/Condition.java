@@ -186,6 +186,10 @@ public record Condition(
         return reason == other.reason && subject.equals(other.subject);
     }
 
+    public boolean deposesManager() {
+        return reason == Reason.MANAGER_REPLACED || reason == Reason.STATE_OUTDATED;
+    }
+
     public boolean needsAttention() {
         return severity != Severity.INFO;
     }

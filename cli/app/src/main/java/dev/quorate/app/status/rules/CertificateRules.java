@@ -1,5 +1,6 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.ClusterFacts;
@@ -54,6 +55,24 @@ final class CertificateRules {
                                 Reason.CERTIFICATE_INVALID,
                                 "TLS connections fail: not every member has the new CAs")
                         .withRemedy(Phase.FINISHING.nextCommand(facts.name())));
+    }
+
+    /// A member that has missed the new CAs may look unresponsive, and no repair helps it.
+    static Optional<Remedy> beforeOtherRemedies(ClusterFacts facts) {
+        boolean silent =
+                facts.view().hosts().stream()
+                        .anyMatch(host ->
+                                host.owned()
+                                        && !host.superseded()
+                                        && host.running()
+                                        && host.answered().isEmpty());
+        if (!silent
+                || facts.certificates().rotation() != Phase.FINISHING
+                || !facts.view().quorum().held()
+                || facts.manager().conflict().isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(Phase.FINISHING.nextCommand(facts.name()));
     }
 
     static Optional<Condition> expiring(ClusterFacts facts) {

@@ -140,7 +140,11 @@ public final class StatusRules {
                                         holder.since(),
                                         holder.pid())),
                 RemediationStatus.of(facts.manager(), view.at()),
-                next(incidents, health));
+                Stream.concat(
+                                CertificateRules.beforeOtherRemedies(facts).stream(),
+                                next(incidents, health).stream())
+                        .collect(Remedy.inOrder())
+                        .ifAny());
     }
 
     private static Optional<String> lineage(ClusterFacts facts) {
