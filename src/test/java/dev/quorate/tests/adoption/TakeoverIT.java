@@ -87,7 +87,8 @@ class TakeoverIT {
         elsewhere("--to-snapshot", oldBackup, "--trust", newKey).expect(0);
         elsewhere("--latest", "--trust", oldKey)
                 .expectRefusal(12, "new signing key", "--to-revision 2");
-        assertThat(old.succeed("backup", "now", "-c", "prod").err()).contains("an unknown key");
+        assertThat(old.run("backup", "now", "-c", "prod").expect(3).err())
+                .contains("an unknown key");
         old.run(
                         "backup",
                         "prune",

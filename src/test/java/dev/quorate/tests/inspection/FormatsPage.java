@@ -30,6 +30,8 @@ final class FormatsPage {
                     "cluster.json",
                     Pattern.compile("escrow\\.json"),
                     "escrow.age",
+                    Pattern.compile("claim\\.json"),
+                    "claim.json",
                     Pattern.compile("pruned/.*"),
                     "pruned/LINEAGE.json",
                     Pattern.compile("lineages/.*"),
@@ -108,7 +110,7 @@ final class FormatsPage {
         expectFields(name, section(heading), "", document);
     }
 
-    private static void expectFields(String name, String section, String prefix, JsonNode fields) {
+    private void expectFields(String name, String section, String prefix, JsonNode fields) {
         for (var field : fields.properties()) {
             if (prefix.isEmpty() && COMMON_FIELDS.contains(field.getKey())) {
                 continue;
@@ -121,6 +123,11 @@ final class FormatsPage {
                             "`.%s`".formatted(field.getKey()),
                             "`%s`".formatted(field.getKey()));
             var inner = field.getValue();
+            if (field.getKey().equals("token") && inner.isObject()) {
+                // Several documents have a token, and one section describes it.
+                expectFields(name, section("claim.json"), "", inner);
+                continue;
+            }
             for (var part : inner.isArray() ? inner.values() : List.of(inner)) {
                 expectFields(name, section, prefix + field.getKey() + ".", part);
             }

@@ -99,14 +99,8 @@ class OutdatedStateIT {
 
         assertThat(RemedyJson.text(cluster.status().path("next"))).contains("cluster take-over");
         run("cluster apply -c dev --yes").expectRefusal(6, "is outdated");
-        goBack();
-        assertThat(RemedyJson.text(cluster.status().path("next")))
-                .contains("cluster upgrade 3.7.3")
-                .doesNotContain(VERSION);
-        run("cluster apply -c dev --yes")
-                .expectRefusal(6, "may be outdated", "quorate cluster scale 3 -c dev");
-        run("cluster scale 3 -c dev --yes").expect(0);
-        run("cluster upgrade 3.7.3 -c dev --yes").expect(0);
+        run("cluster take-over -c dev --confirm dev").expect(0);
+        run("cluster apply -c dev --yes").expect(0);
 
         var status = cluster.status();
         assertThat(ManagedCluster.each(status, "version"))

@@ -131,6 +131,7 @@ final class CompleteRepository {
         var repository = asOwner(store);
         writeAsBackupDoes(repository);
         objects.put("clusterManifest", LAYOUT.clusterManifest());
+        objects.put("claim", LAYOUT.claim());
         objects.put("escrow", LAYOUT.escrow());
         objects.put("escrowSequence", LAYOUT.escrowSequence());
         objects.put("lineage", LAYOUT.lineage(LINEAGE));
@@ -235,6 +236,9 @@ final class CompleteRepository {
                 new LineageManifest(LINEAGE, "prod-1", LINEAGE.clusterId(), Optional.empty(), NOON),
                 key);
         assertThat(repository.escrow().update(state, spec, true, NOON)).isEmpty();
+        repository
+                .claims(key.verifyingKey(), "uid-1")
+                .publish(state.claims().current().token(), spec, key);
         var files = repository.controlPlaneFiles();
         var savedAt = objects.containsKey("controlPlaneFiles") ? Instant.now() : NOON;
         files.save(

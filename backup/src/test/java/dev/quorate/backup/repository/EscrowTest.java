@@ -32,6 +32,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /// Tests the escrow from which a lost state directory is recovered.
@@ -144,7 +145,7 @@ class EscrowTest {
 
         var next = ManagerState.open(root.resolve("next"));
         assertThat(next.managerUid(found)).isEqualTo(known).isNotEqualTo(next.managerUid());
-        assertThat(Escrow.outdated(found, spec)).isFalse();
+        assertThat(found.claims().current()).isEqualTo(stateRoot.claims().current());
         found.write(spec.requireManaged().withMembers(3));
         assertThat(update(found)).isEmpty();
         assertThat(open().signed().archive().text("manager.json")).contains(known);
@@ -159,10 +160,10 @@ class EscrowTest {
         var newer = Files.readAllBytes(object);
 
         assertThat(update(stateRoot).orElseThrow())
-                .contains("newer escrow", "delete prod/escrow.json");
+                .contains("newer escrow", "quorate cluster take-over -c prod");
         assertThat(object).hasBinaryContent(newer);
 
-        Files.delete(root.resolve("store/prod/escrow.json"));
+        stateRoot.claims().raise(List.of(), new Random(1), "old");
         assertThat(uploads()).isTrue();
     }
 

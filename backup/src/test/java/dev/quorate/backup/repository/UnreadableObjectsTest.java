@@ -86,7 +86,14 @@ class UnreadableObjectsTest {
     void noTypeOfObjectIsDamagedOrMissingBecauseItIsUnreadable() throws Exception {
         // Verification does not need the content of these.
         var unchecked =
-                Set.of("endorsement", "escrowSequence", "index", "part", "pruned", "succession");
+                Set.of(
+                        "claim",
+                        "endorsement",
+                        "escrowSequence",
+                        "index",
+                        "part",
+                        "pruned",
+                        "succession");
         for (var object : stored.objects.entrySet()) {
             var repository =
                     stored.withoutIndex(

@@ -24,7 +24,7 @@ import java.util.Set;
 final class Invariants {
     /// The mutable objects, which may be overwritten, like the records in `pruned/`.
     private static final Set<String> MUTABLE =
-            Set.of("cluster.json", "hold.json", "escrow.age", "escrow.json");
+            Set.of("cluster.json", "claim.json", "hold.json", "escrow.age", "escrow.json");
 
     private final World world;
     private final Set<Long> clusterIds = new HashSet<>();
