@@ -166,8 +166,8 @@ class SigningKeyScenariosTest {
             story.run("backup prune --keep 1 --window 0s").expect(0);
             assertThat(backups(story)).doesNotContain(earlier);
             Path offline = Files.move(secondary, secondary.resolveSibling("offline"));
-            story.run(ROTATE).expectRefusal(6, "secondary store", "--skip-unreadable");
-            story.run(ROTATE + " --skip-unreadable --dry-run").expect(0);
+            story.run(ROTATE).expectRefusal(6, "secondary store", "--omit-unreadable");
+            story.run(ROTATE + " --omit-unreadable --dry-run").expect(0);
             Files.move(offline, secondary);
 
             story.run(ROTATE).expect(0);

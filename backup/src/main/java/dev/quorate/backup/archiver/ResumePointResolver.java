@@ -58,7 +58,7 @@ final class ResumePointResolver {
     private final ArchiverProgress progress;
     private final LeftoverSegments recovery;
     private final PendingBaseSnapshot pendingSnapshot;
-    private final Deadline skipUnreadable = Deadline.after(UNREAD_MAX);
+    private final Deadline omitUnreadable = Deadline.after(UNREAD_MAX);
 
     /// The revision of the last base snapshot that this archiver took, or 0.
     private long lastBaseRevision;
@@ -75,7 +75,7 @@ final class ResumePointResolver {
     ChainStart resume() throws IOException, InterruptedException {
         setup.repository().requireOwner(setup.uid(), setup.key().verifyingKey());
         var lineage = lineage();
-        var failIfUnreadable = !skipUnreadable.expired();
+        var failIfUnreadable = !omitUnreadable.expired();
         var newest = setup.log().newest(lineage, failIfUnreadable);
         var pending = pendingSnapshot(lineage);
         progress.pendingBase(

@@ -34,11 +34,11 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
     @Mixin private LeakOption leak;
 
     @Option(
-            names = "--skip-unreadable",
+            names = "--omit-unreadable",
             description =
                     "Continue if objects or the secondary store cannot be read. Restoring those"
                             + " objects then needs the old fingerprint.")
-    private boolean skipUnreadable;
+    private boolean omitUnreadable;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -47,7 +47,7 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
         var request =
                 new SigningKeyRotation.Request(
                         leak.since(spec.commandLine(), services().clock().instant()),
-                        skipUnreadable);
+                        omitUnreadable);
         try (Cluster cluster = clusters().open(option.required())) {
             SigningKeyRotation.Plan plan = rotation.plan(cluster, request, terminal);
             terminal.note("Replace    " + plan.replacedSigner());

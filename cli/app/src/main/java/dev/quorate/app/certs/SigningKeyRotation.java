@@ -73,8 +73,8 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
     private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(30);
 
     /// @param leakedSince objects that a store has received since then are not endorsed
-    /// @param skipUnreadable whether to continue without the objects that cannot be read
-    public record Request(Optional<Instant> leakedSince, boolean skipUnreadable) {}
+    /// @param omitUnreadable whether to continue without the objects that cannot be read
+    public record Request(Optional<Instant> leakedSince, boolean omitUnreadable) {}
 
     /// What a rotation would do now.
     ///
@@ -185,14 +185,14 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
         try (ClusterStore store = ClusterStore.open(repositories.stores(), cluster)) {
             requireOwnStore(cluster, request, store.repository());
             SuccessorKey successor = scan(cluster, store, request.leakedSince(), progress);
-            if (!successor.omissions().isEmpty() && !request.skipUnreadable()) {
+            if (!successor.omissions().isEmpty() && !request.omitUnreadable()) {
                 throw ErrorCode.UNSAFE.error(
                         "cannot endorse all backups: " + String.join("; ", successor.omissions()),
                         UNCHANGED,
                         Remedy.check("make the objects readable, then run the same command again")
                                 .or(
                                         Remedy.repeat()
-                                                .with("--skip-unreadable")
+                                                .with("--omit-unreadable")
                                                 .comment(
                                                         "restoring them then needs the old"
                                                                 + " fingerprint")));
