@@ -240,6 +240,8 @@ class ManagerScenariosTest {
             story.deployment.manager.rollBackState(copy);
             story.day.strike(
                     new Scenario.Disaster(Scenario.Kind.ALL_LOST, Scenario.Step.BACKUP, true));
+            // The spare hosts have the token too.
+            Site.HOSTS.forEach(story.deployment::lose);
 
             assertThat(story.run("dr recover-quorum").expect(6).err())
                     .contains("with other CAs", "dr recover-manager");

@@ -2,8 +2,6 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.Caller;
-import dev.quorate.app.ProgressListener;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.log.segment.SegmentName;
@@ -16,6 +14,7 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.simulation.ModelProgram;
+import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -34,8 +33,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -222,7 +219,8 @@ class SigningKeyScenariosTest {
             int effects = manager.effects();
             assertThat(effects).isGreaterThan(8);
 
-            for (int effect = 1; effect <= effects; effect++) {
+            int stride = TestTier.current().isThorough() ? 1 : 7;
+            for (int effect = 1; effect <= effects; effect += stride) {
                 manager.plan(effect, ModelProgram::kill);
                 story.run(ROTATE).expect(Manager.KILLED);
                 story.deployment.pass(12);
@@ -249,7 +247,6 @@ class SigningKeyScenariosTest {
 
             inProcess(
                     story,
-                    0,
                     (_, cluster) -> {
                         try (var _ =
                                 CurrentSigner.lockForRotation(cluster, "test", Duration.ZERO)) {
@@ -267,7 +264,7 @@ class SigningKeyScenariosTest {
 
     /// @param killAt the side effect before which a first attempt is killed, or 0
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+    @ValueSource(ints = {0, 2, 4, 6, 8, 10, 12, 14, 16, 18})
     void takeoverDeposesTheSuccessorWhoseBackupsStayRestorable(int killAt) throws IOException {
         Story.play(story -> {
             String shared = backUp(story);
@@ -277,11 +274,10 @@ class SigningKeyScenariosTest {
                     story.run(ROTATE + " -o json").expect(0).json().path("backup").asString();
             VerifyingKey rival = key(story);
             story.deployment.manager.rollBackState(own);
-            story.run(ROTATE).expectRefusal(6, "took over");
+            story.run(ROTATE).expectRefusal(6, "cluster take-over");
 
-            takeOver(story, killAt);
-            if (isReplaced(story, key(story))) {
-                takeOver(story, 0);
+            if (takeOver(story, killAt).exitCode() != 0) {
+                takeOver(story, 0).expect(0);
             }
 
             assertThat(isReplaced(story, key(story))).isFalse();
@@ -342,14 +338,9 @@ class SigningKeyScenariosTest {
     }
 
     /// Calls services in a model process.
-    private static void inProcess(Story story, int killAt, Work work) {
+    private static void inProcess(Story story, Work work) {
         var model = new ModelPorts(story.deployment, "command");
-        var effects = new AtomicInteger();
-        model.program.atCrashPoint(() -> {
-            if (effects.incrementAndGet() == killAt) {
-                model.program.kill();
-            }
-        });
+
         model.program.start(() -> {
             var services =
                     new Services(
@@ -364,18 +355,10 @@ class SigningKeyScenariosTest {
         }
     }
 
-    private static void takeOver(Story story, int killAt) {
-        inProcess(
-                story,
-                killAt,
-                (services, cluster) ->
-                        services.signingKeyRotation()
-                                .takeOver(
-                                        cluster,
-                                        Optional.empty(),
-                                        Duration.ZERO,
-                                        Caller.of(Map.of()),
-                                        ProgressListener.NONE));
+    private static CommandRun takeOver(Story story, int killAt)
+            throws IOException, InterruptedException {
+        story.deployment.manager.plan(killAt, ModelProgram::kill);
+        return story.run("cluster take-over" + ManagerDay.GO_BACK);
     }
 
     private static boolean isReplaced(Story story, VerifyingKey key) throws IOException {
