@@ -68,7 +68,9 @@ class GameDaySimulationTest {
     @Test
     void regressionSeedsPass() {
         for (long seed :
-                List.of(5L, 10L, 16L, 17L, 24L, 26L, 56L, 132L, 184L, 378L, 385L, 539L, 955L)) {
+                List.of(
+                        5L, 10L, 16L, 17L, 24L, 26L, 56L, 104L, 132L, 184L, 378L, 385L, 539L,
+                        955L)) {
             assertThat(failureOf(seed, Theme.DISASTERS)).isEmpty();
         }
     }

@@ -82,6 +82,13 @@ public final class ManagerFence {
             return Optional.of(refusal.get());
         }
         Decision decision = unattended ? confirmedByMajority(planned, spec, view) : planned;
+        if (decision instanceof Decision.Converged
+                && intent instanceof Intent.Rollout rollout
+                && rollout.upgrade()) {
+            // A copy from the middle of an upgrade has the same spec, but would start members with
+            // the older etcd.
+            claims.advance();
+        }
         if (!(decision instanceof Decision.Proceed proceed)) {
             return Optional.of(decision);
         }

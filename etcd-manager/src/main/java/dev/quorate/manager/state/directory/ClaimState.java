@@ -220,6 +220,15 @@ public record ClaimState(StoredClusterState state) implements Claimant {
         }
     }
 
+    /// Starts a new settings version although no file has changed, so that earlier copies of the
+    /// state become outdated.
+    public void advance() throws IOException {
+        try (var _ = lock()) {
+            ClaimRecord own = recorded();
+            file().write(withChangedSettings(new ClaimRecord(own.claim(), own.versions(), "")));
+        }
+    }
+
     /// Makes a new state continue with the first token that it finds, as a restarted pod must.
     public void inheritNextToken() throws IOException {
         file().write(new ClaimRecord(1, Claim.FIRST, List.of(SettingsVersion.NONE), "", true));
