@@ -64,6 +64,7 @@ final class ManagerDay {
             default -> managerIsLostDuringRotation();
         }
         story.day.recover();
+        deployment.storeAudit.requireNotRetired(story.day.saveFingerprint());
         story.day.checkBackupsAndSpec();
     }
 
@@ -104,7 +105,7 @@ final class ManagerDay {
             deployment.manager.startDaemon();
             deployment.pass(20);
         }
-        story.run("backup now --wait");
+        assertThat(story.run("backup now --wait").exitCode()).isNotZero();
         story.run(pick(CHANGES)).expect(6);
     }
 

@@ -134,7 +134,7 @@ final class ModelPorts {
                 deployment.storeAudit.destroying(key, deposed);
             }
             PutResult result = super.put(key, source, condition);
-            deployment.storeAudit.written(this, key, deposed);
+            deployment.storeAudit.written(this, key);
             return result;
         }
 

@@ -44,25 +44,32 @@ final class StoreAudit {
         }
     }
 
-    void written(BackupStore store, ObjectKey key, boolean deposed) throws IOException {
-        if (!key.text().endsWith(RepositoryLayout.MANIFEST)
-                || (retiredRecipients.isEmpty() && retiredKeys.isEmpty())) {
-            return;
+    void written(BackupStore store, ObjectKey key) throws IOException {
+        String name = key.text();
+        if (name.endsWith(RepositoryLayout.MANIFEST) && !retiredRecipients.isEmpty()) {
+            List<String> recipients =
+                    SignedJson.read(store, key)
+                            .as(Manifest.class)
+                            .encryption()
+                            .map(Manifest.Encryption::recipients)
+                            .orElse(List.of());
+            if (retiredRecipients.contains(recipients)) {
+                site.violate("%s has the retired recipients %s".formatted(key, recipients));
+            }
         }
-        SignedJson json = SignedJson.read(store, key);
-        List<String> recipients =
-                json.as(Manifest.class)
-                        .encryption()
-                        .map(Manifest.Encryption::recipients)
-                        .orElse(List.of());
-        if (retiredRecipients.contains(recipients)) {
-            site.violate("%s has the retired recipients %s".formatted(key, recipients));
+        // An outdated manager may add backups, which the new key does not endorse. It must never
+        // sign the settings again.
+        if (name.matches(".*/(claim|cluster|escrow)\\.json")
+                && !retiredKeys.isEmpty()
+                && SignedJson.read(store, key).signatureStatus()
+                        instanceof SignatureStatus.Signed signed) {
+            requireNotRetired(signed.signer().fingerprint());
         }
-        // No one who trusts the new key accepts what a replaced manager adds.
-        if (!deposed
-                && json.signatureStatus() instanceof SignatureStatus.Signed signed
-                && retiredKeys.contains(signed.signer().fingerprint())) {
-            site.violate(key + " is signed by a retired key");
+    }
+
+    void requireNotRetired(String fingerprint) {
+        if (retiredKeys.contains(fingerprint)) {
+            site.violate("the retired signing key %s is in use again".formatted(fingerprint));
         }
     }
 }

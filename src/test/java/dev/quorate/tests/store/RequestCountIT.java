@@ -66,9 +66,9 @@ class RequestCountIT {
 
     private static Map<String, Integer> count(FaultyProxy proxy, SigningKey key) throws Exception {
         // The daemon would have read the generated records as they were written.
-        run(OWNER, proxy, "backup status");
+        run(OWNER, proxy, "restore plan --latest");
         run(OWNER, proxy, "backup now");
-        run(OWNER, proxy, "backup status");
+        run(OWNER, proxy, "restore plan --latest");
         var counts = new LinkedHashMap<String, Integer>();
         var trust = " --trust " + key.verifyingKey().fingerprint();
         for (var command : List.of("backup list", "restore plan --latest")) {

@@ -208,14 +208,7 @@ public final class BackupRepository {
         if (manifest.isEmpty()) {
             return Optional.empty();
         }
-        StoreClaims claims = claims(trusted, manifest.get().uid());
-        Optional<FencingToken> newest = claims.newestToken();
-        if (newest.isEmpty()) {
-            return manifest.map(ClusterManifest::spec);
-        }
-        return claims.newestSpec()
-                .filter(stored -> stored.token().settings().equals(newest.get().settings()))
-                .map(StoreClaims.Stored::spec);
+        return claims(trusted, manifest.get().uid()).currentSpec(manifest.get());
     }
 
     /// Returns the tokens that the managers of the cluster with this UID have written.

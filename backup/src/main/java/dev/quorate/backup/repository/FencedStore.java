@@ -130,17 +130,20 @@ public record FencedStore(
     @Override
     public PutResult put(ObjectKey object, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
+        var layout = new RepositoryLayout(state.name());
         if (condition == PutCondition.ALWAYS) {
             Optional<OperatorException> refusal = refusal();
             if (refusal.isEmpty()) {
                 return store.put(object, source, condition);
             }
-            if (new RepositoryLayout(state.name()).speaksForManager(object)
-                    || store.find(object).isPresent()) {
+            if (layout.speaksForManager(object) || store.find(object).isPresent()) {
                 throw refusal.get();
             }
         }
-        requireCurrentRecipients();
+        // The results of verifications and drills have no data.
+        if (!object.text().startsWith(layout.verifications())) {
+            requireCurrentRecipients();
+        }
         return store.put(object, source, PutCondition.IF_ABSENT);
     }
 

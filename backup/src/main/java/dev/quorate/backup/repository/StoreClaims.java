@@ -1,6 +1,7 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
@@ -62,16 +63,30 @@ public record StoreClaims(
 
     /// Returns the later of the specs in `cluster.json` and `claim.json`.
     public Optional<Stored> newestSpec() throws IOException {
+        return newestSpec(repository.clusterManifest(trusted));
+    }
+
+    private Optional<Stored> newestSpec(Optional<ClusterManifest> found) throws IOException {
         Optional<Stored> withLastBackup =
-                repository
-                        .clusterManifest(trusted)
-                        .flatMap(manifest ->
+                found.flatMap(manifest ->
                                 manifest.token()
                                         .map(token ->
                                                 new Stored(manifest.uid(), token, manifest.spec())))
                         .filter(this::counts);
         return Stream.concat(withLastBackup.stream(), read().stream())
                 .max(Comparator.comparing(Stored::token, FencingToken.ORDER));
+    }
+
+    /// Returns the newest spec, or empty if a backup has later settings.
+    Optional<String> currentSpec(ClusterManifest manifest) throws IOException {
+        Optional<Stored> stored = newestSpec(Optional.of(manifest));
+        Optional<FencingToken> newest =
+                newest(stored, repository.trusting(trusted).catalog().backups());
+        if (newest.isEmpty()) {
+            return Optional.of(manifest.spec());
+        }
+        return stored.filter(found -> found.token().settings().equals(newest.get().settings()))
+                .map(Stored::spec);
     }
 
     /// Returns the newest token in the store, which needs a listing of the backups.
