@@ -20,6 +20,7 @@ import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.Observer;
@@ -108,6 +109,9 @@ public final class Cluster implements AutoCloseable {
         this.hosts = connector.hosts().connect(hostOwner);
         var fence =
                 new ManagerFence(state.claims(), hosts, () -> connector.publisher().publish(this));
+        var diagnosis =
+                new DataDiagnosis(
+                        hosts, connector.data().reader(state), state, connector.fanOut(), clock);
 
         this.context =
                 new ClusterContext(
@@ -123,6 +127,11 @@ public final class Cluster implements AutoCloseable {
                             @Override
                             public Optional<ManagerFence> fence() {
                                 return Optional.of(fence);
+                            }
+
+                            @Override
+                            public DataDiagnosis diagnosis() {
+                                return diagnosis;
                             }
 
                             @Override

@@ -8,6 +8,7 @@ import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.RoutedHosts;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.host.ssh.SshHost;
+import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -19,12 +20,27 @@ import java.util.Optional;
 /// Opens clusters. Every connection of a [Cluster] to its members and hosts comes from here, so a
 /// simulation replaces them all in one place.
 public record ClusterConnector(
-        EtcdPort etcd, HostsPort hosts, FanOut fanOut, Clock clock, Publisher publisher) {
+        EtcdPort etcd,
+        HostsPort hosts,
+        FanOut fanOut,
+        Clock clock,
+        Publisher publisher,
+        DataPort data) {
     private static final int PROBES_MAX = 64;
 
-    /// Creates a connector for clusters that have no backup store.
+    /// Creates a connector for clusters that have no backup store, and whose data files are never
+    /// read.
     public ClusterConnector(EtcdPort etcd, HostsPort hosts, FanOut fanOut, Clock clock) {
-        this(etcd, hosts, fanOut, clock, _ -> Optional.of("no backup store is connected"));
+        this(
+                etcd,
+                hosts,
+                fanOut,
+                clock,
+                _ -> Optional.of("no backup store is connected"),
+                _ ->
+                        (_, _, _) -> {
+                            throw new IOException("no data reader is connected");
+                        });
     }
 
     /// Uploads a cluster's escrow and token within a bounded time.
@@ -34,7 +50,16 @@ public record ClusterConnector(
     }
 
     public ClusterConnector withPublisher(Publisher other) {
-        return new ClusterConnector(etcd, hosts, fanOut, clock, other);
+        return new ClusterConnector(etcd, hosts, fanOut, clock, other, data);
+    }
+
+    /// Creates the reader for the data files of a cluster's members.
+    public interface DataPort {
+        DataDiagnosis.DataReader reader(StoredClusterState state);
+    }
+
+    public ClusterConnector withData(DataPort other) {
+        return new ClusterConnector(etcd, hosts, fanOut, clock, publisher, other);
     }
 
     /// Creates an etcd client without contacting any member.

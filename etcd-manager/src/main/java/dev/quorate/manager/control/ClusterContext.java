@@ -23,6 +23,7 @@ import dev.quorate.manager.control.OperationRunner.RunControl;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.observe.ExpectedOwner;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberView;
@@ -50,6 +51,7 @@ import dev.quorate.manager.state.LockManager.Role;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +74,9 @@ public record ClusterContext(
 
         /// Returns this manager's ID as it appears in identity records.
         String managerUid() throws IOException;
+
+        /// Returns the same instance for each call.
+        DataDiagnosis diagnosis();
 
         /// Returns empty if no other manager can exist.
         default Optional<ManagerFence> fence() {
@@ -113,7 +118,8 @@ public record ClusterContext(
                 clock,
                 fanOut,
                 (host, member) -> MemberFlags.running(spec, host, member, certificates),
-                this::recordedClusterId);
+                this::recordedClusterId,
+                subject.diagnosis()::mark);
     }
 
     /// Returns an observer that reports drift from the settings that the intent asks for.
@@ -236,7 +242,7 @@ public record ClusterContext(
                                                         spec, owner, probeTimeout.deadline()));
                                 probeTimeout.observe(view);
                                 mergeAppliedIndexes(indexes, view);
-                                return view;
+                                return subject.diagnosis().examineNow(view, opened.startedHosts());
                             },
                             RunControl.of(lock),
                             lock,
@@ -263,7 +269,19 @@ public record ClusterContext(
     /// An operation that is open for writing.
     ///
     /// @param at the time of the original request
-    record Opened(Journal.Writer writer, Instant at) {}
+    record Opened(Journal.Writer writer, Instant at) {
+        /// Returns the host of each start that this run has completed.
+        List<String> startedHosts() {
+            var started = new ArrayList<String>();
+            for (JournalEntry entry : writer.written()) {
+                if (entry.type() == JournalEntry.Type.DONE
+                        && entry.step().orElse(null) instanceof PlanStep.StartMember start) {
+                    started.add(start.host());
+                }
+            }
+            return started;
+        }
+    }
 
     /// Runs or resumes a defragmentation of a managed cluster.
     public OperationReport defragment(Request request, HeldLock lock, OperationListener listener)

@@ -344,6 +344,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         var since = withoutQuorumSince == null ? degradedSince : withoutQuorumSince;
         var begun = since == null ? now : now.minus(Duration.ofNanos(monotonic.nanos() - since));
         var history = historySupplier("", new Intent.Repair(), begun, begun).with(List.of(), now);
+        cluster.subject().diagnosis().examineInBackground(view, history.remediation().restarts());
         return new Planner().plan(spec, view, history, now);
     }
 
@@ -540,6 +541,7 @@ public final class ClusterReconciler implements ClusterMonitor {
 
     @Override
     public void close() {
+        cluster.subject().diagnosis().close();
         cluster.etcd().close();
         if (cluster.hosts() instanceof Hosts hosts) {
             hosts.close();

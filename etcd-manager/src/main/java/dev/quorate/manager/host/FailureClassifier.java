@@ -65,22 +65,11 @@ public final class FailureClassifier {
                             "permission denied|operation not permitted|read-only file system"
                                     // 3.4 omits the reason (etcdmain/etcd.go, identifyDataDirOrDie)
                                     + "|error listing data dir"),
+                    // raft, commitTo: acknowledged entries are missing from the log
                     rule(
-                            Cause.CORRUPT,
+                            Cause.ROLLED_BACK,
                             Scope.FATAL,
-                            "crc mismatch"
-                                    // protobuf-go deliberately uses a no-break space in some builds
-                                    + "|proto:[ \\u00a0](?:illegal|cannot"
-                                    + " parse|wrong|unexpected)|max entry size limit"
-                                    + " exceeded|unexpected EOF|invalid database|checksum"
-                                    + " error|file size too small|no available snapshot|failed to"
-                                    + " find database snapshot file|failed to recover v3 backend"
-                                    + " from snapshot"
-                                    // raft, log_unstable: acknowledged entries are missing from the
-                                    // log
-                                    + "|[Ww]as the raft log corrupted, truncated, or lost"
-                                    // bbolt memory-maps its file, so missing pages cause a fault
-                                    + "|^unexpected fault address|^fatal error: fault"),
+                            "[Ww]as the raft log corrupted, truncated, or lost"),
                     rule(
                             Cause.TLS_FILES,
                             Scope.FATAL,
@@ -105,13 +94,6 @@ public final class FailureClassifier {
                             Scope.FATAL,
                             "could not retrieve cluster information from the given URLs"));
 
-    /// etcd truncates its WAL at the first unreadable record and continues (wal/repair.go, Repair).
-    /// If it then exits before serving clients, the missing records are the cause.
-    private static final Rule REPAIRED =
-            rule(Cause.CORRUPT, Scope.ANY, "\"repaired WAL\"|wal: repaired ");
-
-    private static final Pattern SERVES = Pattern.compile("ready to serve client requests");
-
     private static final Rule UNKNOWN = rule(Cause.UNKNOWN, Scope.FATAL, "");
 
     private FailureClassifier() {}
@@ -129,13 +111,7 @@ public final class FailureClassifier {
         return RULES.stream()
                 .flatMap(rule -> rule.firstOf(byScope).stream())
                 .findFirst()
-                .or(() -> {
-                    var unknown = UNKNOWN.firstOf(byScope);
-                    if (unknown.isEmpty() || lines.stream().anyMatch(FailureClassifier::serves)) {
-                        return unknown;
-                    }
-                    return REPAIRED.firstOf(byScope).or(() -> unknown);
-                })
+                .or(() -> UNKNOWN.firstOf(byScope))
                 .orElse(MemberFailure.NONE);
     }
 
@@ -150,10 +126,6 @@ public final class FailureClassifier {
         return Set.of(Cause.PORT_TAKEN, Cause.TLS_FILES, Cause.CONFIG).contains(before.cause())
                 ? before
                 : classify(log);
-    }
-
-    private static boolean serves(String line) {
-        return SERVES.matcher(line).find();
     }
 
     private static boolean isSevere(String line) {

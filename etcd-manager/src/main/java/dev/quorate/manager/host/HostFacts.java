@@ -29,6 +29,7 @@ import java.util.regex.Pattern;
 /// @param unit empty if no service manager runs the member
 /// @param token of the last manager that has changed or claimed the host
 /// @param returned the quarantine directories whose reason [QuarantineName#isReturned] accepts
+/// @param files listed only while etcd does not run, or exits after each restart by its owner
 public record HostFacts(
         MemberRecord record,
         MemberProcess process,
@@ -42,7 +43,8 @@ public record HostFacts(
         boolean readOnly,
         Optional<Unit> unit,
         Optional<FencingToken> token,
-        List<String> returned) {
+        List<String> returned,
+        DataFiles files) {
     private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08\\x0a-\\x1f\\x7f-\\x9f]");
 
     /// The length of `logTail`.
@@ -70,7 +72,26 @@ public record HostFacts(
                 readOnly,
                 unit,
                 token,
-                names);
+                names,
+                files);
+    }
+
+    public HostFacts withFiles(DataFiles listed) {
+        return new HostFacts(
+                record,
+                process,
+                data,
+                freeBytes,
+                logTail,
+                failure,
+                logEnd,
+                writer,
+                otherVolume,
+                readOnly,
+                unit,
+                token,
+                returned,
+                listed);
     }
 
     /// Splits a log into lines and replaces control characters with `?`. Keeps tabs, unlike
@@ -117,7 +138,8 @@ public record HostFacts(
                 readOnly,
                 Optional.empty(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                DataFiles.NONE);
     }
 
     /// The member and cluster IDs in the WAL's metadata.
@@ -158,7 +180,8 @@ public record HostFacts(
                 readOnly,
                 unit,
                 recorded,
-                returned);
+                returned,
+                files);
     }
 
     /// Returns the identity if the record exists and is readable.

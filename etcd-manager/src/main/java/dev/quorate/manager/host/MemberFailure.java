@@ -13,9 +13,9 @@ public record MemberFailure(Cause cause, String evidence) {
         REMOVED,
         /// The disk is full. A replacement member would fail too.
         DISK_FULL,
-        /// The WAL, snapshot or database is corrupt, or lacks entries that the member has
-        /// acknowledged.
-        CORRUPT,
+        /// The leader has found that the log lacks entries that the member has acknowledged. The
+        /// files of such a member can be intact, so only etcd's message shows this.
+        ROLLED_BACK,
         /// Another process is listening on the member's port.
         PORT_TAKEN,
         /// The user that runs etcd cannot read or write a file or directory.
@@ -30,7 +30,8 @@ public record MemberFailure(Cause cause, String evidence) {
         PEERS_UNREACHABLE,
         /// The start guard refused the start.
         REFUSED,
-        /// etcd logged an error that Quorate does not recognize.
+        /// etcd logged an error that Quorate does not recognize. Only the files show whether the
+        /// data is corrupt.
         UNKNOWN,
         /// etcd logged no error: it was stopped or killed, or the machine went down.
         NONE

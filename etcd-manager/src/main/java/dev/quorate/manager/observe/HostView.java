@@ -1,6 +1,7 @@
 package dev.quorate.manager.observe;
 
 import dev.quorate.Remedy;
+import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -65,6 +66,7 @@ public record HostView(
     ///   minutes
     /// @param token of the last manager that has changed or claimed the host
     /// @param returned the quarantine directories of members that have outlived an in-place restore
+    /// @param files the data files of a member that does not run
     public record Diagnostics(
             OptionalLong logEnd,
             String otherVolume,
@@ -73,7 +75,8 @@ public record HostView(
             boolean readOnly,
             int restarts,
             Optional<FencingToken> token,
-            List<String> returned) {
+            List<String> returned,
+            DataFiles files) {
         public static final Diagnostics NONE = new Diagnostics(OptionalLong.empty(), "", List.of());
 
         public Diagnostics(OptionalLong logEnd, String otherVolume, List<String> drift) {
@@ -86,7 +89,16 @@ public record HostView(
                 List<String> drift,
                 OptionalLong freeBytes,
                 boolean readOnly) {
-            this(logEnd, otherVolume, drift, freeBytes, readOnly, 0, Optional.empty(), List.of());
+            this(
+                    logEnd,
+                    otherVolume,
+                    drift,
+                    freeBytes,
+                    readOnly,
+                    0,
+                    Optional.empty(),
+                    List.of(),
+                    DataFiles.NONE);
         }
 
         public Diagnostics {
@@ -103,7 +115,7 @@ public record HostView(
         UNREADABLE
     }
 
-    /// The cause of a process's exit, taken from its last log lines.
+    /// The cause of a process's exit, according to its last log lines or its files.
     ///
     /// @param corrupt whether the data is corrupt, so that a restart cannot help
     /// @param beforeData whether the process exited before it could write any data

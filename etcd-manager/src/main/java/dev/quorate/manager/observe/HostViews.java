@@ -90,7 +90,8 @@ final class HostViews {
                         facts.readOnly(),
                         inspections.recentRestarts(host),
                         facts.token(),
-                        facts.returned()));
+                        facts.returned(),
+                        facts.files()));
     }
 
     private List<String> drift(HostSpec host, DataOwner identity, HostFacts facts) {
@@ -129,7 +130,7 @@ final class HostViews {
         }
         return switch (failure.cause()) {
             case NONE -> Optional.empty();
-            case CORRUPT -> Optional.of(new ExitCause(true, false, text(failure)));
+            case ROLLED_BACK -> Optional.of(new ExitCause(true, false, text(failure)));
             // etcd reads its flags and files and opens its ports before it opens its data
             // (server/embed/etcd.go, StartEtcd).
             case PORT_TAKEN, TLS_FILES, CONFIG ->

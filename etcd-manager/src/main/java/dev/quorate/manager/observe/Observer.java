@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /// Inspects all hosts and probes all members concurrently. Each probe has its own deadline, so a
@@ -52,6 +53,7 @@ public final class Observer {
     private final FanOut fanOut;
     private final HostViews hostViews;
     private final SilenceCheck silence;
+    private final UnaryOperator<HostView> markCorrupt;
 
     /// etcd's cluster ID according to the identity records. It prevents mistaking a foreign etcd
     /// for the member of a host whose disk hangs.
@@ -83,17 +85,27 @@ public final class Observer {
 
     public Observer(
             Etcd etcd, Host hosts, InstantSource clock, FanOut fanOut, ExpectedFlags expected) {
-        this(new Probes(etcd, Duration.ZERO), hosts, clock, fanOut, expected, Optional::empty);
+        this(
+                new Probes(etcd, Duration.ZERO),
+                hosts,
+                clock,
+                fanOut,
+                expected,
+                Optional::empty,
+                UnaryOperator.identity());
     }
 
     /// @param recordedClusterId provides etcd's cluster ID if no identity record can be read
+    /// @param markCorrupt see [DataDiagnosis#mark]
     public Observer(
             Probes etcd,
             Host hosts,
             InstantSource clock,
             FanOut fanOut,
             ExpectedFlags expected,
-            Supplier<Optional<Long>> recordedClusterId) {
+            Supplier<Optional<Long>> recordedClusterId,
+            UnaryOperator<HostView> markCorrupt) {
+        this.markCorrupt = markCorrupt;
         this.recordedClusterId = recordedClusterId;
         this.etcd = etcd;
         this.hosts = hosts;
@@ -160,6 +172,7 @@ public final class Observer {
                             && peerUrls.contains(at.spec().peerUrl());
             views.add(silent && purpose != Purpose.STATUS ? silence.confirm(at, resolved) : at);
         }
+        views.replaceAll(markCorrupt);
         return new ClusterView(clock.instant(), membership, views);
     }
 

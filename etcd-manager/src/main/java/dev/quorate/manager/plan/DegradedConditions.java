@@ -67,11 +67,14 @@ record DegradedConditions(PlanContext context) {
         var member = PlanContext.memberOf(host);
         return host.running() && host.diagnostics().restarts() >= RESTARTS_MAX
                 ? Optional.of(
-                        new Refuse(
-                                ErrorCode.CRASH_LOOP,
-                                "%s is crash-looping: systemd has restarted it several times in the last 10m"
-                                        .formatted(member),
-                                Subcommand.MEMBER_LOGS.on(context.spec().name()).with(member)))
+                        new RestartPolicy(context)
+                                .crashLoop(
+                                        member,
+                                        "%s is crash-looping: systemd has restarted it several times in the last 10m"
+                                                .formatted(member),
+                                        Subcommand.MEMBER_LOGS
+                                                .on(context.spec().name())
+                                                .with(member)))
                 : Optional.empty();
     }
 

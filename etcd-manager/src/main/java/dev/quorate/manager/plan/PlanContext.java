@@ -184,15 +184,18 @@ record PlanContext(
         }
         var member = memberOf(host);
         return Optional.of(
-                new Refuse(
-                        ErrorCode.CRASH_LOOP,
-                        "%s on %s exited after each of %d starts%s"
-                                .formatted(
-                                        member,
-                                        host.name(),
-                                        starts,
-                                        host.exitCause().map(why -> ": " + why.text()).orElse("")),
-                        Subcommand.MEMBER_LOGS.on(spec.name()).with(member)));
+                new RestartPolicy(this)
+                        .crashLoop(
+                                member,
+                                "%s on %s exited after each of %d starts%s"
+                                        .formatted(
+                                                member,
+                                                host.name(),
+                                                starts,
+                                                host.exitCause()
+                                                        .map(why -> ": " + why.text())
+                                                        .orElse("")),
+                                Subcommand.MEMBER_LOGS.on(spec.name()).with(member)));
     }
 
     /// Refuses to act on a host that cannot be inspected.

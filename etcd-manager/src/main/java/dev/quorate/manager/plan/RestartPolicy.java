@@ -11,6 +11,7 @@ import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.plan.model.RemediationState;
@@ -223,8 +224,8 @@ record RestartPolicy(PlanContext context) {
         var member = PlanContext.memberOf(host);
         var name = context.spec().name();
         var why = cause(host);
-        return new Refuse(
-                ErrorCode.CRASH_LOOP,
+        return crashLoop(
+                member,
                 "%s is crash-looping%s"
                         .formatted(
                                 member,
@@ -251,6 +252,28 @@ record RestartPolicy(PlanContext context) {
                                                 .on(name)
                                                 .with(member)
                                                 .comment("after fixing the cause")));
+    }
+
+    /// Reports a crash loop. Replacement is offered whatever the cause, because not all damage can
+    /// be diagnosed.
+    Refuse crashLoop(String member, String problem, Remedy first) {
+        Intent intent = context.operation().intent();
+        // No member can be replaced until these operations have finished.
+        if (intent instanceof Intent.Create || intent instanceof Intent.Restore) {
+            return new Refuse(ErrorCode.CRASH_LOOP, problem, first);
+        }
+        String when =
+                context.view().quorum().held()
+                        ? "if the member cannot recover"
+                        : "once the other members have quorum";
+        return new Refuse(
+                ErrorCode.CRASH_LOOP,
+                problem,
+                first.or(
+                        Subcommand.MEMBER_REPLACE
+                                .on(context.spec().name())
+                                .with(member)
+                                .comment(when)));
     }
 
     private static String cause(HostView host) {

@@ -10,6 +10,7 @@ import dev.quorate.Remedy;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster.Request;
+import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -166,6 +167,11 @@ class ClusterContextTest {
             // The manager ID is requested after the command has read the applied indexes.
             var meanwhile =
                     new ClusterContext.Subject() {
+                        @Override
+                        public DataDiagnosis diagnosis() {
+                            return context.subject().diagnosis();
+                        }
+
                         @Override
                         public ManagedSpec spec() {
                             return spec;

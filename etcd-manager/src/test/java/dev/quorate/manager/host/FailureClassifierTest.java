@@ -78,19 +78,6 @@ class FailureClassifierTest {
                 .isEqualTo(new MemberFailure(Cause.UNKNOWN, "panic: something new"));
     }
 
-    /// Recorded from 3.7.3; protobuf-go puts a no-break space after the colon in some builds.
-    @Test
-    void recognizesProtobufErrorWithEitherSpace() {
-        for (var space : List.of(" ", "\u00a0")) {
-            var line =
-                    "{\"level\":\"fatal\",\"msg\":\"discovery failed\",\"error\":\"proto:"
-                            + space
-                            + "cannot parse invalid wire-format data\"}";
-
-            assertThat(FailureClassifier.classify(List.of(line)).cause()).isEqualTo(Cause.CORRUPT);
-        }
-    }
-
     @Test
     void reportsNoCauseForEmptyLog() {
         assertThat(FailureClassifier.classify(List.of()).cause()).isEqualTo(Cause.NONE);
@@ -105,19 +92,6 @@ class FailureClassifierTest {
                                 + " EOF\"}");
 
         assertThat(FailureClassifier.classify(log).cause()).isEqualTo(Cause.NONE);
-    }
-
-    /// The repair may have followed a power failure weeks earlier.
-    @Test
-    void reportsCorruptionOnlyIfMemberNeverServedAfterWalRepair() {
-        var repaired = "{\"level\":\"info\",\"msg\":\"repaired WAL\"}";
-        var serves = "{\"level\":\"info\",\"msg\":\"ready to serve client requests\"}";
-        var ended = "{\"level\":\"fatal\",\"msg\":\"failed to purge wal file\"}";
-
-        assertThat(FailureClassifier.classify(List.of(repaired, ended)).cause())
-                .isEqualTo(Cause.CORRUPT);
-        assertThat(FailureClassifier.classify(List.of(repaired, serves, ended)).cause())
-                .isEqualTo(Cause.UNKNOWN);
     }
 
     static Stream<Recording> recordings() {

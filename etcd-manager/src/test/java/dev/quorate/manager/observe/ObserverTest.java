@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 
 /// Observes three local hosts, of which the first has a responding member.
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
@@ -223,7 +224,8 @@ class ObserverTest {
                         InstantSource.system(),
                         FanOut.threads(3),
                         (_, _) -> List.of(),
-                        Optional::empty)
+                        Optional::empty,
+                        UnaryOperator.identity())
                 .observe(spec, OWNER, DEADLINE);
     }
 

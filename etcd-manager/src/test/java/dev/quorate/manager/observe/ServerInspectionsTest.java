@@ -2,6 +2,7 @@ package dev.quorate.manager.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.MemberFailure;
@@ -49,7 +50,8 @@ class ServerInspectionsTest {
                         false,
                         Optional.of(new HostFacts.Unit(restarts, List.of(), 1)),
                         Optional.empty(),
-                        List.of());
+                        List.of(),
+                        DataFiles.NONE);
         inspections.put(HOST, facts, new ProbeResult.NoResponse("refused"), Instant.EPOCH);
         return inspections.recentRestarts(HOST);
     }

@@ -33,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 
 /// Uses three members with the same cluster ID that all serve linearizable reads.
@@ -88,7 +89,8 @@ class SplitDetectionTest {
                         InstantSource.system(),
                         FanOut.threads(3),
                         (_, _) -> List.of(),
-                        () -> Optional.of(1L))
+                        () -> Optional.of(1L),
+                        UnaryOperator.identity())
                 .observe(
                         spec,
                         new ExpectedOwner("manager-1", "uid-1", "c-1"),

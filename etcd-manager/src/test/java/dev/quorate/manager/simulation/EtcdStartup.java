@@ -98,7 +98,7 @@ final class EtcdStartup {
 
     private void resume(DataDir data) {
         if (data.corrupt()) {
-            machine.failToStart(Cause.CORRUPT, "walpb: crc mismatch");
+            machine.failToStart(Cause.UNKNOWN, "panic: assertion failed: Page expected to be: 2");
         } else if (data.config().removed().contains(data.memberId())) {
             machine.failToStart(
                     Cause.REMOVED, "the member has been permanently removed from the cluster");

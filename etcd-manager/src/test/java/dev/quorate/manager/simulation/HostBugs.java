@@ -42,8 +42,8 @@ final class HostBugs {
             @Override
             public HostFacts inspect(HostSpec host) throws IOException {
                 var facts = super.inspect(host);
-                if (facts.failure().cause()
-                        == dev.quorate.manager.host.MemberFailure.Cause.CORRUPT) {
+                if (!facts.failure().equals(dev.quorate.manager.host.MemberFailure.NONE)
+                        && world.machine(host).hasCorruptData()) {
                     quarantine(host, "corrupt");
                 }
                 return facts;

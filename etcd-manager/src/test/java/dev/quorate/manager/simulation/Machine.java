@@ -1,5 +1,6 @@
 package dev.quorate.manager.simulation;
 
+import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.HostFacts.Writer;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
@@ -182,7 +184,8 @@ final class Machine {
                                 : "",
                         false)
                 .withToken(token)
-                .withReturned(returned());
+                .withReturned(returned())
+                .withFiles(files());
     }
 
     private List<String> returned() {
@@ -190,6 +193,18 @@ final class Machine {
                 .filter(i -> QuarantineName.isReturned(quarantined.get(i).reason()))
                 .mapToObj(Integer::toString)
                 .toList();
+    }
+
+    private DataFiles files() {
+        if (data == null || process != null) {
+            return DataFiles.NONE;
+        }
+        String stamp = data.memberId() + ":" + data.lastIndex() + ":" + data.corrupt();
+        return new DataFiles(Map.of("snap/db", new DataFiles.Version(1 << 20, stamp)));
+    }
+
+    boolean hasCorruptData() {
+        return data != null && data.corrupt();
     }
 
     /// Records a successful start of etcd.

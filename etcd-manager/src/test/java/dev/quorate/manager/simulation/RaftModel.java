@@ -267,7 +267,7 @@ final class RaftModel {
         if (leader.match(other.id()) > to.size()) {
             other.machine()
                     .exit(
-                            Cause.CORRUPT,
+                            Cause.ROLLED_BACK,
                             "tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted, truncated, or lost?"
                                     .formatted(leader.match(other.id()), to.size()));
             return;

@@ -7,6 +7,7 @@ import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
@@ -39,6 +40,7 @@ final class Simulation implements AutoCloseable {
     private final Scenario scenario;
     private final BugHooks hooks;
     private final World world;
+    private final ModelDataChecks dataChecks = new ModelDataChecks();
     private final List<SimulatedProcess> daemons = new ArrayList<>();
     private final Map<EtcdVersion, EtcdBinaries> binaries = new HashMap<>();
     private final List<SimulatedProcess> commandProcesses = new ArrayList<>();
@@ -119,12 +121,18 @@ final class Simulation implements AutoCloseable {
         Etcd etcd = hooks.etcd(world, program, new ModelEtcd(world, program));
         Host hosts = hooks.hosts(world, program, new ModelHosts(world, program));
         MemberCertificates certificates = new ModelCertificates(program);
+        DataDiagnosis diagnosis = dataChecks.diagnosis(world, program, hosts);
         return new ClusterContext(
                 hooks.records(
                         world,
                         program,
                         new ModelClusterState(world, program, world.stateDirectory())),
                 new ClusterContext.Subject() {
+                    @Override
+                    public DataDiagnosis diagnosis() {
+                        return diagnosis;
+                    }
+
                     @Override
                     public ManagedSpec spec() {
                         program.enter();

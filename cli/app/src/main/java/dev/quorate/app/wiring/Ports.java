@@ -5,6 +5,7 @@ import dev.quorate.ProcessorTime;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.backup.ClaimService;
+import dev.quorate.app.rescue.CopiedDataReader;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.control.ClusterConnector;
@@ -32,7 +33,10 @@ public record Ports(
         ProcessorTime processor,
         RandomGenerator ids) {
     public Ports {
-        connector = connector.withPublisher(new ClaimService(stores));
+        connector =
+                connector
+                        .withPublisher(new ClaimService(stores))
+                        .withData(cluster -> new CopiedDataReader(cluster));
     }
 
     /// Returns the real ports. Lambdas, unlike method references, load no class until they are

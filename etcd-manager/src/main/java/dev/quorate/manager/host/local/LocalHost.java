@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Device;
 import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.Host;
@@ -102,7 +103,10 @@ public final class LocalHost implements Hosts {
                         && readOnly(paths),
                 Optional.empty(),
                 tokens.isPresent() ? tokens.get().read(host) : Optional.empty(),
-                data == HostFacts.Data.UNREADABLE ? List.of() : Quarantine.returned(paths));
+                data == HostFacts.Data.UNREADABLE ? List.of() : Quarantine.returned(paths),
+                process instanceof HostFacts.MemberProcess.None
+                        ? DataFiles.list(paths.member())
+                        : DataFiles.NONE);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.quorate.manager.host.ssh;
 
+import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Device;
 import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.GuardScript;
@@ -79,7 +80,8 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
                         new HostFacts.Unit(
                                 (int) number("NRestarts"), drift(!stopped), number("epoch"))),
                 FencingToken.parse(value("token")),
-                returned());
+                returned(),
+                stopped ? DataFiles.parse(text("files")) : DataFiles.NONE);
     }
 
     MemberRecord record() {

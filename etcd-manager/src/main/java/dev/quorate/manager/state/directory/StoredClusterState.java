@@ -5,6 +5,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.observe.DataCheck;
+import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.MemberCondition;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
@@ -46,7 +48,7 @@ import java.util.TreeMap;
 
 /// One cluster's spec, certificates, journal and records in a [StateStore], and its files on this
 /// machine.
-public final class StoredClusterState implements ClusterState {
+public final class StoredClusterState implements ClusterState, DataDiagnosis.Results {
     /// The name of the record with the previous manager's identity. It exists only after recovery
     /// from an escrow.
     public static final String MANAGER = "manager.json";
@@ -279,6 +281,20 @@ public final class StoredClusterState implements ClusterState {
 
     private StateRecord<KnownMembers> knownMembersFile() {
         return record("members.json", KnownMembers.class);
+    }
+
+    @Override
+    public Optional<DataCheck> dataCheck(String host) throws IOException {
+        return dataCheckFile(host).readIfValid();
+    }
+
+    @Override
+    public void writeDataCheck(String host, DataCheck check) throws IOException {
+        dataCheckFile(host).write(check);
+    }
+
+    private StateRecord<DataCheck> dataCheckFile(String host) {
+        return record("data-check-%s.json".formatted(host), DataCheck.class);
     }
 
     public Path scratch() throws IOException {

@@ -204,6 +204,11 @@ install_member() {
     inside "${1%/*}" rmdir "./${1##*/}"
 }
 
+# list_data_files MEMBER LOG. Prints the size, inode, change time and path of each file for DataFiles.java.
+list_data_files() {
+    stat -L -c '%s %i:%.9Z %n' "$1"/snap/db "$1"/snap/*.snap "$1"/snap/*.snap.db "$2"/*.wal 2>/dev/null || true
+}
+
 # pack_directory DIRECTORY. Prints a compressed archive, which is empty if there is no directory.
 pack_directory() {
     if [ -d "$1" ]; then inside "$1" pack_entries .; else pack_entries -T /dev/null; fi

@@ -57,6 +57,7 @@ inspect() {
     [ ! -f "$config/checksums" ] || sha256sum --quiet -c "$config/checksums" 2>/dev/null | encoded edited
     if [ -z "$name" ] && [ -e "$record" ]; then
         member_output 1000 | tail -c 262144 | encoded log
+        list_data_files "$data/member" "$data/member/wal" | encoded files
         if [ ! -w "$near/" ] || [ ! -w "$state" ] || findmnt -no OPTIONS -T "$near/" | grep -q emergency_ro; then
             echo readOnly=yes
         fi

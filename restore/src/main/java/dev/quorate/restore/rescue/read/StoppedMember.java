@@ -23,9 +23,11 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -45,12 +47,14 @@ public final class StoppedMember implements Closeable {
     private final Path path;
     private final Arena arena = Arena.ofConfined();
     private final RaftLog log = new RaftLog(arena);
-    private final List<Database> databases = new ArrayList<>();
+    private final SequencedMap<String, Database> databases = new LinkedHashMap<>();
     private final List<Tree> trees = new ArrayList<>();
     private final List<Damage> damage = new ArrayList<>();
     private final Map<Path, FileTime> modified = new HashMap<>();
     private Optional<String> snapVersion = Optional.empty();
     private boolean declaredCorrupt;
+    private boolean readableSnapshot;
+    private Optional<String> brokenLog = Optional.empty();
 
     private StoppedMember(Path path) {
         this.path = path;
@@ -140,17 +144,18 @@ public final class StoppedMember implements Closeable {
         readLog(logs(path));
         var snapshots = list(snap, ".*\\.snap", OTHER_FILES_MAX);
         for (var file : snapshots.reversed()) {
+            readableSnapshot = readableSnapshot || snapshotData(file).length() > 0;
             snapVersion = snapVersion.isPresent() ? snapVersion : version(snapshotData(file));
         }
         // A database from the leader, or the copy of an unfinished defragmentation, may be whole.
         var copies = list(snap, ".*\\.snap\\.db|db\\.tmp.*", OTHER_FILES_MAX);
         for (var file : Stream.concat(files.stream(), copies.stream()).toList()) {
             var database = new Database(track(file));
-            databases.add(database);
+            databases.put(String.valueOf(file.getFileName()), database);
             trees.addAll(database.trees(log.lastIndex()));
         }
         if (!files.isEmpty()) {
-            diagnose(databases.getFirst());
+            diagnose(databases.firstEntry().getValue());
         } else if (Files.isDirectory(wal)) {
             found(Kind.DATABASE_MISSING, "The database member/snap/db is missing.");
         }
@@ -196,11 +201,20 @@ public final class StoppedMember implements Closeable {
             }
         }
         for (var file : files) {
-            var reading = log.read(track(file));
+            FileBytes bytes = track(file);
+            var reading = log.read(bytes);
             var name = file.getFileName();
             boolean newest = file.equals(files.getLast());
+            long at = reading.damagedAt() >= 0 ? reading.damagedAt() : reading.end();
+            boolean invalid = reading.damagedAt() >= 0 || reading.torn();
+            // etcd syncs the first records of a file before it gives the file its name.
+            if (invalid
+                    && brokenLog.isEmpty()
+                    && !(newest && at > 0 && WalFile.tornAt(bytes, at))) {
+                brokenLog = Optional.of("member/wal/%s is damaged at byte %d".formatted(name, at));
+            }
             if (reading.damagedAt() >= 0 || (reading.torn() && !newest)) {
-                long at = reading.damagedAt() >= 0 ? reading.damagedAt() : reading.end();
+
                 found(
                         Kind.LOG_DAMAGED,
                         "The log file %s is damaged at byte %d.".formatted(name, at));
@@ -380,7 +394,22 @@ public final class StoppedMember implements Closeable {
     }
 
     public List<Database> databases() {
-        return databases;
+        return List.copyOf(databases.values());
+    }
+
+    /// Returns a database by its name in `member/snap`.
+    Optional<Database> database(String name) {
+        return Optional.ofNullable(databases.get(name));
+    }
+
+    /// Describes the first damage in the log that is not a torn write in the newest file.
+    Optional<String> brokenLog() {
+        return brokenLog;
+    }
+
+    /// Returns whether this version of etcd reads `.snap` files, and none is readable.
+    boolean lacksRaftSnapshots() throws IOException {
+        return !readableSnapshot && version().filter(minor -> !minor.equals("3.7")).isPresent();
     }
 
     /// Returns the trees of all database files. That of `member/snap/db`'s last commit is first.

@@ -44,18 +44,7 @@ public final class Tree {
     static Optional<Tree> read(Database database, long root, boolean referenced)
             throws IOException {
         var tree = new Tree(database, referenced);
-        RecordVisitor bucket =
-                (name, header) -> {
-                    if (header.length() < 2 * Long.BYTES
-                            || tree.buckets.size() == SMALL_RECORDS_MAX) {
-                        return false;
-                    }
-                    tree.buckets.put(
-                            name.text(),
-                            database.pages().bucket(name.text(), header.offset(), header.length()));
-                    return true;
-                };
-        if (tree.walk(new BucketHeader("", root, 0, 0, 0), true, bucket)) {
+        if (tree.readBuckets(root)) {
             tree.meta = tree.records(BucketName.META);
         }
         if (tree.buckets.containsKey(BucketName.KEY)
@@ -64,6 +53,28 @@ public final class Tree {
             return Optional.of(tree);
         }
         return Optional.empty();
+    }
+
+    /// Returns whether all pages of a commit are usable. The database of a new member may still
+    /// lack buckets.
+    static boolean whole(Database database, long root) throws IOException {
+        var tree = new Tree(database, true);
+        return tree.readBuckets(root)
+                && tree.damagedBuckets().stream().noneMatch(tree.buckets::containsKey);
+    }
+
+    private boolean readBuckets(long root) throws IOException {
+        RecordVisitor bucket =
+                (name, header) -> {
+                    if (header.length() < 2 * Long.BYTES || buckets.size() == SMALL_RECORDS_MAX) {
+                        return false;
+                    }
+                    buckets.put(
+                            name.text(),
+                            database.pages().bucket(name.text(), header.offset(), header.length()));
+                    return true;
+                };
+        return walk(new BucketHeader("", root, 0, 0, 0), true, bucket);
     }
 
     private boolean walk(BucketHeader bucket, boolean root, RecordVisitor visitor)

@@ -30,6 +30,7 @@ public final class WalFile {
     static final int SNAPSHOT = 5;
 
     private static final int WORD = Long.BYTES;
+    private static final int SECTOR_BYTES = 512;
     private static final int LENGTH_BITS = 56;
     private static final long RECORD_BYTES_MAX = 128 << 20;
     private static final int POLYNOMIAL = 0x82F63B78;
@@ -90,6 +91,33 @@ public final class WalFile {
             at += WORD;
         }
         return at == bytes.length();
+    }
+
+    /// Returns whether an invalid frame was only partly written: the file ends within it, or one of
+    /// its sectors has only zeros (`wal/decoder.go`, isTornEntry).
+    static boolean tornAt(FileBytes bytes, long at) {
+        if (at + WORD > bytes.length() || bytes.longAt(at) == 0) {
+            return true;
+        }
+        long length = bytes.longAt(at) & (1L << LENGTH_BITS) - 1;
+        if (length > RECORD_BYTES_MAX) {
+            return false;
+        }
+        long next = at + WORD + length + (-length & 7);
+        if (next > bytes.length()) {
+            return true;
+        }
+        boolean zeros = true;
+        for (long word = at + WORD; word < next; word += WORD) {
+            zeros &= bytes.longAt(word) == 0;
+            if ((word + WORD) % SECTOR_BYTES == 0 || word + WORD == next) {
+                if (zeros) {
+                    return true;
+                }
+                zeros = true;
+            }
+        }
+        return false;
     }
 
     private static boolean follows(Frame previous, Frame frame) throws IOException {

@@ -1,0 +1,37 @@
+package dev.quorate.app.rescue;
+
+import dev.quorate.backup.foreign.TemporaryDirectory;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.manager.host.DataFiles;
+import dev.quorate.manager.host.Host;
+import dev.quorate.manager.observe.DataCheck;
+import dev.quorate.manager.observe.DataDiagnosis;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.restore.rescue.read.FatalDamage;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Copies a member's files to the cluster's scratch directory, checks them for corruption, and
+/// deletes the copy.
+public record CopiedDataReader(StoredClusterState state) implements DataDiagnosis.DataReader {
+    @Override
+    public Optional<DataCheck.Finding> read(Host hosts, HostSpec host, DataFiles files)
+            throws IOException {
+        try (var work = new TemporaryDirectory(ScratchDirectory.at(state.scratch()).newFile())) {
+            // A server sends an archive, which is unpacked next to itself.
+            Path copy = work.resolve("member", 2 * files.bytes());
+            hosts.copyData(host, Optional.empty(), copy);
+            // A copy omits symbolic links, and such a file must not count as lost.
+            for (String file : files.versions().keySet()) {
+                if (!Files.isRegularFile(copy.resolve(file))) {
+                    throw new IOException("the copy lacks member/" + file);
+                }
+            }
+            return FatalDamage.find(copy);
+        }
+    }
+}

@@ -1,0 +1,240 @@
+package dev.quorate.manager.observe;
+
+import dev.quorate.Backoff;
+import dev.quorate.MonotonicClock;
+import dev.quorate.OperatorException;
+import dev.quorate.manager.host.DataFiles;
+import dev.quorate.manager.host.Host;
+import dev.quorate.manager.spec.HostSpec;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Decides from its files whether a member that fails to start is corrupt.
+///
+/// 1. The daemon or an operation selects a member that has exited after a start, and does not
+///    respond.
+/// 2. The files are listed, copied to this machine, read, and listed again. The result is discarded
+///    if the files that it depends on have changed. A member that serves writes to both its log and
+///    its database.
+/// 3. The result is stored with the listing. Every process applies it with [#mark], and the files
+///    are not read again, until the listing changes.
+///
+/// Files that cannot be listed, copied or read yield no result. The host decides which members can
+/// be examined, by reporting [HostFacts#files]. If an owner keeps restarting etcd, the host reports
+/// the files and the last failure although the member counts as running.
+public final class DataDiagnosis implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DataDiagnosis.class);
+    private static final Duration BACKOFF_FIRST = Duration.ofSeconds(5);
+    private static final Duration BACKOFF_MAX = Duration.ofHours(1);
+
+    /// The restarts after which the daemon examines a member that logs no error.
+    private static final int SILENT_RESTARTS = 3;
+
+    /// An operation starts a member again before it waits for a copy, so that the rollback of an
+    /// upgrade is not delayed.
+    private static final int OPERATION_STARTS = 2;
+
+    private final Host hosts;
+    private final DataReader reader;
+    private final Results results;
+    private final FanOut fanOut;
+    private final MonotonicClock clock;
+    private final Map<String, Attempts> attempts = new ConcurrentHashMap<>();
+    private final AtomicBoolean busy = new AtomicBoolean();
+    private volatile Runnable cancel = () -> {};
+
+    /// Reads a temporary copy of a member's files.
+    public interface DataReader {
+        /// @param files the files that the copy must have
+        /// @throws IOException if the files cannot be copied or read
+        Optional<DataCheck.Finding> read(Host hosts, HostSpec host, DataFiles files)
+                throws IOException;
+    }
+
+    /// Stores the last result for each host.
+    public interface Results {
+        Optional<DataCheck> dataCheck(String host) throws IOException;
+
+        void writeDataCheck(String host, DataCheck check) throws IOException;
+    }
+
+    /// The examinations since a member last responded.
+    private record Attempts(int count, long nextNanos) {}
+
+    public DataDiagnosis(
+            Host hosts, DataReader reader, Results results, FanOut fanOut, MonotonicClock clock) {
+        this.hosts = hosts;
+        this.reader = reader;
+        this.results = results;
+        this.fanOut = fanOut;
+        this.clock = clock;
+    }
+
+    /// Marks the host's data as corrupt if a stored result says so. Contacts no host.
+    public HostView mark(HostView host) {
+        if (!listedAndSilent(host) || knownCorrupt(host)) {
+            return host;
+        }
+        Optional<DataCheck.Finding> finding =
+                stored(host).filter(check -> stillHolds(check, host)).flatMap(DataCheck::finding);
+        if (finding.isEmpty()) {
+            return host;
+        }
+        String logged = host.exitCause().map(cause -> "; exit cause " + cause.text()).orElse("");
+        return host.withExitCause(
+                new HostView.ExitCause(true, false, finding.get().description() + logged));
+    }
+
+    /// Each restart by an owner can write to a damaged file. While those starts fail, a result
+    /// holds until the next one, or the grace period would never end.
+    private static boolean stillHolds(DataCheck check, HostView host) {
+        DataFiles files = host.diagnostics().files();
+        if (check.appliesTo(files)) {
+            return true;
+        }
+        return host.running()
+                && host.exitCause().isPresent()
+                && check.files().sizes().equals(files.sizes());
+    }
+
+    /// Begins to examine one failing member, and returns at once.
+    ///
+    /// @param restarts the daemon's recent restarts by host
+    public void examineInBackground(ClusterView view, Map<String, List<Instant>> restarts) {
+        for (HostView host : view.hosts()) {
+            if (host.answered().isPresent()) {
+                attempts.remove(host.name());
+            }
+            boolean failing =
+                    host.exitCause().isPresent()
+                            || restarts.getOrDefault(host.name(), List.of()).size()
+                                    >= SILENT_RESTARTS;
+            if (failing && due(host, view) && busy.compareAndSet(false, true)) {
+                cancel =
+                        fanOut.background(
+                                "examine-" + host.name(),
+                                () -> {
+                                    try {
+                                        examine(host.spec());
+                                    } finally {
+                                        busy.set(false);
+                                    }
+                                });
+            }
+        }
+    }
+
+    /// Examines the members that an operation has failed to start, and returns the view with the
+    /// results.
+    ///
+    /// @param started the host of each start in this operation
+    public ClusterView examineNow(ClusterView view, List<String> started) {
+        List<HostView> failing =
+                view.hosts().stream()
+                        .filter(host ->
+                                Collections.frequency(started, host.name()) >= OPERATION_STARTS
+                                        && due(host, view))
+                        .toList();
+        if (failing.isEmpty()) {
+            return view;
+        }
+        failing.forEach(host -> examine(host.spec()));
+        return new ClusterView(
+                        view.at(),
+                        view.membership(),
+                        view.hosts().stream().map(this::mark).toList())
+                .withVersion(view.version());
+    }
+
+    private static boolean listedAndSilent(HostView host) {
+        return host.data() == HostView.Data.PRESENT
+                && host.answered().isEmpty()
+                && !host.diagnostics().files().equals(DataFiles.NONE);
+    }
+
+    private static boolean knownCorrupt(HostView host) {
+        return host.exitCause().filter(HostView.ExitCause::corrupt).isPresent();
+    }
+
+    private boolean due(HostView host, ClusterView view) {
+        if (!listedAndSilent(host) || !hasMember(host, view)) {
+            return false;
+        }
+        if (knownCorrupt(host) && !host.running()) {
+            return false;
+        }
+        // In these cases, etcd has had no chance to repair its files.
+        if (host.exitCause().filter(cause -> cause.beforeData() || cause.diskFull()).isPresent()) {
+            return false;
+        }
+        Attempts earlier = attempts.get(host.name());
+        if (earlier != null && clock.nanos() - earlier.nextNanos() < 0) {
+            return false;
+        }
+        return stored(host).filter(check -> check.appliesTo(host.diagnostics().files())).isEmpty();
+    }
+
+    private static boolean hasMember(HostView host, ClusterView view) {
+        if (host.identity().filter(DataOwner::isForeign).isPresent()) {
+            return false;
+        }
+        return view.membership().isEmpty()
+                || view.members().stream()
+                        .flatMap(member -> member.host().stream())
+                        .anyMatch(host::equals);
+    }
+
+    private Optional<DataCheck> stored(HostView host) {
+        try {
+            return results.dataCheck(host.name());
+        } catch (IOException unreadable) {
+            LOG.debug("cannot read the last data check", unreadable);
+            return Optional.empty();
+        }
+    }
+
+    private void examine(HostSpec host) {
+        try {
+            DataFiles before = hosts.inspect(host).files();
+            if (before.equals(DataFiles.NONE)) {
+                return;
+            }
+            var check = new DataCheck(before, reader.read(hosts, host, before));
+            if (check.appliesTo(hosts.inspect(host).files())) {
+                results.writeDataCheck(host.name(), check);
+            }
+        } catch (IOException | UncheckedIOException | OperatorException failed) {
+            LOG.atWarn()
+                    .addKeyValue("host", host.name())
+                    .addKeyValue("dataDir", host.dataDir())
+                    .addKeyValue("problem", failed.toString())
+                    .log("cannot check the member's data for corruption");
+        } finally {
+            backOff(host.name());
+        }
+    }
+
+    private void backOff(String host) {
+        int count = attempts.getOrDefault(host, new Attempts(0, 0)).count();
+        Duration delay = Backoff.doubled(BACKOFF_FIRST, count, BACKOFF_MAX);
+        attempts.put(host, new Attempts(count + 1, clock.nanos() + delay.toNanos()));
+    }
+
+    /// Interrupts an examination in the background, which then deletes its copy.
+    @Override
+    public void close() {
+        cancel.run();
+    }
+}
