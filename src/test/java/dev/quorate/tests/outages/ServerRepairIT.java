@@ -76,6 +76,25 @@ class ServerRepairIT {
     }
 
     @Test
+    void replacesAMemberWithOverwrittenDatabasePages() throws Exception {
+        var cluster = createWithDaemon(3, GRACE);
+        try (var writer = RecordingWriter.to(cluster)) {
+            fleet.host(2)
+                    .succeed(
+                            "systemctl kill -s STOP quorate-etcd-prod; dd if=/dev/urandom"
+                                + " of=/var/lib/etcd/prod/member/snap/db bs=4096 seek=2 count=100"
+                                + " conv=notrunc; systemctl kill -s KILL quorate-etcd-prod");
+
+            awaitHealthy(cluster, "name", "prod-1", "prod-3", "prod-4");
+
+            assertThat(quorate.succeed("cluster", "history", "prod", "-o", "json").out())
+                    .contains("member/snap/db has damaged pages");
+            writer.awaitProgress();
+            writer.verifyAllPresent(cluster);
+        }
+    }
+
+    @Test
     void replacesALostHostInItsZoneAndReusesItWhenItReturns() throws Exception {
         var cluster = createWithDaemon(6, GRACE);
         try (var writer = RecordingWriter.to(cluster)) {
@@ -330,6 +349,7 @@ class ServerRepairIT {
         }
 
         awaitStatus("prod-2 is crash-looping");
+        awaitStatus("quorate member replace prod-2 -c prod");
         assertThat(cluster.journalLines()).isEqualTo(journal);
 
         // Without its program the member exits until systemd gives up.

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -116,6 +117,41 @@ class MemberFaultsIT {
             assertThat(quarantineCount("local-2")).isPositive();
             writer.awaitProgress();
             writer.verifyAllPresent(fixture.cluster());
+        }
+    }
+
+    @Test
+    void replacesMemberWithOverwrittenDatabasePages() throws Exception {
+        fixture.cli().succeed("member", "restart", "local-2", "-c", "trouble", "--yes");
+        fixture.awaitHealthy();
+        var victim =
+                DaemonTestCluster.member(
+                        fixture.status(), seen -> seen.path("host").asString().equals("local-2"));
+        long quarantined = quarantineCount("local-2");
+        try (var writer = RecordingWriter.to(fixture.cluster())) {
+            fixture.cli().succeed("cluster", "pause", "trouble", "--reason", "corruption", "--yes");
+            fixture.cluster().process("local-2").kill();
+            overwritePages(fixture.cluster().dataDirectory("local-2").resolve("member/snap/db"));
+            fixture.cli().succeed("cluster", "resume", "trouble", "--yes");
+
+            fixture.awaitReplaced(victim.path("id").asString());
+            String repair = fixture.history("repair").getLast().path("command").asString();
+            // The guide quotes this output.
+            System.out.println(repair);
+            assertThat(repair).contains("is corrupt", "member/snap/db has damaged pages");
+            assertThat(quarantineCount("local-2")).isEqualTo(quarantined + 1);
+            writer.awaitProgress();
+            writer.verifyAllPresent(fixture.cluster());
+        }
+    }
+
+    /// Overwrites the 100 pages after the meta pages.
+    private static void overwritePages(Path database) throws IOException {
+        var garbage = new byte[100 * 4096];
+        new Random(1).nextBytes(garbage);
+        try (var file = new RandomAccessFile(database.toFile(), "rw")) {
+            file.seek(2 * 4096);
+            file.write(garbage);
         }
     }
 

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -159,5 +160,13 @@ final class MemberFiles {
             }
             return new Keyspace(writes, file.revision(), file.state().compactRevision(), bump);
         }
+    }
+
+    /// Overwrites all of a database but its two meta pages.
+    static void overwritePages(Path directory) throws IOException {
+        Path file = directory.resolve("snap/db");
+        byte[] bytes = Files.readAllBytes(file);
+        Arrays.fill(bytes, 2 * 4096, bytes.length, (byte) 0x55);
+        Files.write(file, bytes);
     }
 }

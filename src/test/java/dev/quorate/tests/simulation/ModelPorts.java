@@ -91,6 +91,9 @@ final class ModelPorts {
                 site.logged(site.hostOf(host), quarantined)
                         .orElseThrow(() -> new NoSuchFileException(host.dataDir().toString())),
                 target);
+        if (quarantined.isEmpty() && site.hasCorruptData(site.hostOf(host))) {
+            MemberFiles.overwritePages(target);
+        }
         deployment.copiedData.damage(host.name(), target);
     }
 

@@ -42,6 +42,8 @@ public final class DataDiagnosis implements AutoCloseable {
     /// The restarts after which the daemon examines a member that logs no error.
     private static final int SILENT_RESTARTS = 3;
 
+    private static final Duration RESTART_WINDOW = Duration.ofMinutes(10);
+
     /// An operation starts a member again before it waits for a copy, so that the rollback of an
     /// upgrade is not delayed.
     private static final int OPERATION_STARTS = 2;
@@ -111,16 +113,17 @@ public final class DataDiagnosis implements AutoCloseable {
 
     /// Begins to examine one failing member, and returns at once.
     ///
-    /// @param restarts the daemon's recent restarts by host
+    /// @param restarts the times of the daemon's restarts by host
     public void examineInBackground(ClusterView view, Map<String, List<Instant>> restarts) {
         for (HostView host : view.hosts()) {
             if (host.answered().isPresent()) {
                 attempts.remove(host.name());
             }
-            boolean failing =
-                    host.exitCause().isPresent()
-                            || restarts.getOrDefault(host.name(), List.of()).size()
-                                    >= SILENT_RESTARTS;
+            long recent =
+                    restarts.getOrDefault(host.name(), List.of()).stream()
+                            .filter(view.at().minus(RESTART_WINDOW)::isBefore)
+                            .count();
+            boolean failing = host.exitCause().isPresent() || recent >= SILENT_RESTARTS;
             if (failing && due(host, view) && busy.compareAndSet(false, true)) {
                 cancel =
                         fanOut.background(

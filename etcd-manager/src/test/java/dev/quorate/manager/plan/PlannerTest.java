@@ -127,6 +127,8 @@ class PlannerTest {
         var decision = afterStarts(Shape.of(HEALTHY, HEALTHY, DEAD), Map.of("h3", 3));
 
         assertThat(refusal(decision)).isEqualTo(ErrorCode.CRASH_LOOP);
+        assertThat(((Decision.Refuse) decision).remedy().text())
+                .contains("quorate member replace c-3 -c c");
     }
 
     @Test

@@ -179,7 +179,10 @@ class RestartPolicyTest {
         assertThat(refusal.code()).isEqualTo(ErrorCode.CRASH_LOOP);
         assertThat(refusal.problem()).contains("unknown flag: --x");
         assertThat(refusal.remedy().text())
-                .contains("quorate member logs c-2 -c c", "quorate member start c-2 -c c");
+                .contains(
+                        "quorate member logs c-2 -c c",
+                        "quorate member start c-2 -c c",
+                        "quorate member replace c-2 -c c");
     }
 
     @Test

@@ -199,6 +199,21 @@ public final class ModelSite implements AutoCloseable {
         at(host).kill();
     }
 
+    /// Damages the member's database, and kills the member.
+    public void corrupt(int host) {
+        at(host).corrupt();
+    }
+
+    public boolean hasCorruptData(int host) {
+        return at(host).hasCorruptData();
+    }
+
+    /// Makes every start of etcd fail on intact data.
+    public void crashLoop(int host) {
+        at(host).loopCrashes(1);
+        at(host).kill();
+    }
+
     /// @param whole whether the identity record and the quarantined data are lost too
     public void wipe(int host, boolean whole) {
         if (whole) {
