@@ -1,11 +1,15 @@
 package dev.quorate;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
-/// Runs CPU-bound work on its own thread, for the duration of a `try` block.
+/// Runs work on its own thread, for the duration of a `try` block.
 public final class BackgroundTask<T> implements AutoCloseable {
     private final FutureTask<T> task;
     private final Thread thread;
@@ -30,6 +34,17 @@ public final class BackgroundTask<T> implements AutoCloseable {
             return task.get();
         } catch (ExecutionException failed) {
             throw ThreadFailure.of(failed);
+        }
+    }
+
+    /// Like [#get()], but returns empty if the work takes longer.
+    public Optional<T> get(Duration timeout) throws IOException, InterruptedException {
+        try {
+            return Optional.of(task.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
+        } catch (ExecutionException failed) {
+            throw ThreadFailure.of(failed);
+        } catch (TimeoutException _) {
+            return Optional.empty();
         }
     }
 

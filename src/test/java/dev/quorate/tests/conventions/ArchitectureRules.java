@@ -59,10 +59,13 @@ final class ArchitectureRules {
                             "apply",
                             Set.of("spec", "etcd", "host", "release", "observe", "plan", "state")),
                     entry(
+                            "node",
+                            Set.of("spec", "etcd", "host", "observe", "plan", "state", "apply")),
+                    entry(
                             "control",
                             Set.of(
-                                    "spec", "json", "etcd", "host", "release", "observe", "plan",
-                                    "state", "apply", "replace")),
+                                    "node", "spec", "json", "etcd", "host", "release", "observe",
+                                    "plan", "state", "apply", "replace")),
                     entry(
                             "replace",
                             Set.of(

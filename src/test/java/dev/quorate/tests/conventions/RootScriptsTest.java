@@ -34,6 +34,8 @@ class RootScriptsTest {
                     "manifests|stopped|pod|file|unpacked|path",
                     "systemd.sh",
                     "file",
+                    "member.sh",
+                    "pid",
                     "volume.sh",
                     "mount");
 
@@ -44,6 +46,7 @@ class RootScriptsTest {
                     "change.sh key_pair",
                     "kubeadm.sh keep_copy",
                     "kubeadm.sh pack",
+                    "kubeadm.sh container_logs",
                     "node.sh read_file",
                     "systemd.sh version",
                     "copy-binaries.sh ");

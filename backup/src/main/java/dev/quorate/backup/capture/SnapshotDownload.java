@@ -217,7 +217,7 @@ final class SnapshotDownload {
     }
 
     private Remedy replaceCommand(String member) {
-        return !spec.can(Capability.CHANGE_MEMBERS)
+        return !spec.can(Capability.PROVISION)
                 ? Subcommand.DR_RUNBOOK.on(cluster)
                 : Subcommand.MEMBER_REPLACE.on(cluster).with(member);
     }

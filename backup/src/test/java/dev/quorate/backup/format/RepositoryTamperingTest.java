@@ -27,6 +27,7 @@ import dev.quorate.backup.verify.RepositoryProblem;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.ClusterRecord;
@@ -405,7 +406,8 @@ class RepositoryTamperingTest {
                                         Optional.empty(),
                                         Optional.empty(),
                                         ExternalSpec.Installation.OTHER),
-                                SpecReader.defaults().policies())
+                                SpecReader.defaults().policies(),
+                                ClusterSpec.ReplacementSettings.OFF)
                         .withEscrow(AgeTestKeys.RECIPIENTS.texts());
         assertThat(stored.backups.escrow().update(stateRoot, spec, true, Instant.EPOCH)).isEmpty();
         assertThat(stored.verify(known).ok()).isTrue();

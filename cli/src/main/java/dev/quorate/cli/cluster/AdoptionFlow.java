@@ -6,6 +6,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.AdoptionService.Adopted;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
+import dev.quorate.app.adoption.RepairOptIn;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;
@@ -46,6 +47,9 @@ record AdoptionFlow(
                                 Text.size(found.dbSize()),
                                 found.revision()));
         terminal.note("Backups    " + found.store() + (found.encrypted() ? ", encrypted" : ""));
+        if (spec.replacement().automatic()) {
+            terminal.note("Repair     automatic, for lost or corrupt data");
+        }
         plan.endorsement()
                 .ifPresent(
                         objects -> EndorsementView.print(terminal, objects, trust.leakedSince()));
@@ -132,6 +136,31 @@ record AdoptionFlow(
                     format,
                     _ -> terminal.data("Updated the " + subject));
         }
+        return ExitCode.DONE;
+    }
+
+    /// Checks the nodes and, unless this is a dry run, turns on automatic repair.
+    int turnOnRepair(Cluster cluster) throws IOException, InterruptedException {
+        Outcome planned = service.planRepair(cluster, terminal);
+        if (change.dryRun) {
+            terminal.print(
+                    planned,
+                    format,
+                    _ ->
+                            terminal.data(
+                                    "Would claim the nodes and turn on automatic repair. Nothing"
+                                            + " was changed."));
+            return ExitCode.DONE;
+        }
+        terminal.confirm(
+                change,
+                "Let the daemon replace the members of \"%s\" whose data is lost or corrupt"
+                        .formatted(cluster.name()));
+        terminal.print(
+                service.turnOnRepair(cluster, change.lockTimeout(), caller),
+                format,
+                _ -> terminal.data(RepairOptIn.result(cluster.name())));
+        terminal.next(Subcommand.CLUSTER_STATUS.on(cluster.name()));
         return ExitCode.DONE;
     }
 }

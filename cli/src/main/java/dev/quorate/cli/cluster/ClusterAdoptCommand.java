@@ -16,6 +16,8 @@ import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.AgeRecipient;
@@ -44,8 +46,8 @@ import java.util.stream.Stream;
             "Back up an existing etcd cluster",
             "Checks access to etcd and the backup store, registers the cluster, and takes and"
                 + " verifies a first backup. The daemon then takes hourly snapshots and archives"
-                + " every change. Quorate writes nothing to the cluster and does not manage its"
-                + " members.",
+                + " every change. Quorate writes nothing to the cluster, and changes its members"
+                + " only by command or with --repair.",
             "The name has up to 57 lowercase letters, digits and hyphens.",
             "If the store has backups from a manager that was lost, --trust with their fingerprint"
                     + " continues them under a new signing key.",
@@ -100,6 +102,14 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                             + " cluster is restored (default: as discovered, or other).")
     private @Nullable String installation;
 
+    @Option(
+            names = "--repair",
+            description =
+                    "Let the daemon replace members whose data is lost or corrupt. Needs SSH access"
+                            + " to every kubeadm or systemd node. Alone, it turns this on for an"
+                            + " adopted cluster.")
+    private boolean repair;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (file != null && signingKey != null) {
@@ -109,7 +119,23 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         if (name == null || file != null || signingKey != null) {
             throw usageError("pass either -c NAME, or -f and --signing-key");
         }
+        if (repair
+                && hasOnlyOptions(
+                        "--(repair|cluster|wait|timeout|dry-run|yes|no-input|output|verbose)")) {
+            try (var cluster = clusters().open(name)) {
+                return flow().turnOnRepair(cluster);
+            }
+        }
         return adopt(name);
+    }
+
+    private boolean hasOnlyOptions(String pattern) {
+        return spec.commandLine().getParseResult().matchedOptions().stream()
+                .allMatch(given -> given.longestName().matches(pattern));
+    }
+
+    private AdoptionFlow flow() {
+        return new AdoptionFlow(services().adoption(), terminal(), change, output.format, caller());
     }
 
     /// Registering must not replace the escrow of the daemon that has the same key.
@@ -120,9 +146,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     private int register(Path specFile, Path key) throws IOException, InterruptedException {
         var allowed = "--(file|signing-key|dry-run|yes|no-input|output|verbose)";
-        if (option.name() != null
-                || !spec.commandLine().getParseResult().matchedOptions().stream()
-                        .allMatch(option -> option.longestName().matches(allowed))) {
+        if (option.name() != null || !hasOnlyOptions(allowed)) {
             throw usageError("with -f, the name and all settings come from the spec");
         }
         var terminal = terminal();
@@ -192,9 +216,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                 .ifPresent(password ->
                         secrets.put(external.login().orElseThrow().passwordFile(), password));
         try {
-            return new AdoptionFlow(service, terminal(), change, output.format, caller())
-                    .adopt(
-                            service.spec(name, external, address, keys).withEscrow(escrowKeys),
+            ClusterSpec wanted = service.spec(name, external, address, keys).withEscrow(escrowKeys);
+            return flow().adopt(
+                            repair ? AdoptedSpec.withRepair(wanted, true) : wanted,
                             secrets,
                             new AdoptionService.Trust(trust.fingerprints(), leakedSince),
                             true);

@@ -2,7 +2,6 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
-import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +31,7 @@ public final class LeaderMoveCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().open(option.required())) {
             awaitReady(cluster);
             return execute(
                     services().clusterChanges().planLeaderMove(cluster, member),

@@ -72,8 +72,10 @@ public abstract class ChangeCommand extends BaseCommand {
         if (!plan.isNoOp()) {
             confirmation.ask();
         }
-        print(services().changes().apply(plan, change.timeouts(), caller(), terminal), outcome);
-        return ExitCode.DONE;
+        ChangeResult result =
+                services().changes().apply(plan, change.timeouts(), caller(), terminal);
+        print(result, outcome);
+        return result.verified() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
 
     /// Fails a dry run whose steps end in a refusal, as the real run would fail.

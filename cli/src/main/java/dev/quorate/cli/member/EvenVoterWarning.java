@@ -1,9 +1,13 @@
 package dev.quorate.cli.member;
 
 import dev.quorate.Subcommand;
+import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+
+import java.util.Optional;
 
 /// Warns about an even number of voters, which needs a larger quorum without tolerating more
 /// failures.
@@ -12,14 +16,24 @@ final class EvenVoterWarning {
     private EvenVoterWarning() {}
 
     /// Prints the warning if it applies, and returns the exit code.
-    static int warn(Terminal terminal, ManagedSpec spec) {
-        if (spec.members() % 2 != 0) {
+    static int warn(Terminal terminal, ChangePlan plan) {
+        ClusterSpec spec = plan.desired();
+        Optional<Integer> voters =
+                spec.desiredMembers()
+                        .or(() ->
+                                plan.preview().steps().reversed().stream()
+                                        .findFirst()
+                                        .map(last -> last.after().voters()));
+        if (voters.isEmpty() || voters.get() % 2 != 0) {
             return ExitCode.DONE;
         }
         terminal.warning(
                 "%d voters tolerate no more failures than %d; use an odd number"
-                        .formatted(spec.members(), spec.members() - 1));
-        terminal.next(Subcommand.CLUSTER_SCALE.on(spec.name()).with(spec.members() + 1));
+                        .formatted(voters.get(), voters.get() - 1));
+        terminal.next(
+                spec.can(Capability.PROVISION)
+                        ? Subcommand.CLUSTER_SCALE.on(spec.name()).with(voters.get() + 1)
+                        : Subcommand.CLUSTER_STATUS.on(spec.name()));
         return ExitCode.WARNINGS;
     }
 }

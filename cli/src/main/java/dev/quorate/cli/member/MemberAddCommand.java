@@ -19,7 +19,9 @@ import java.io.IOException;
             "Add a voting member on a free host",
             "The member joins as a learner and is promoted when it has caught up. A cluster can"
                     + " have up to 7 voters. Exits with code 3 if the resulting number of voters is"
-                    + " even. A cluster with fewer voters than its spec gets all that are missing."
+                    + " even. A cluster with fewer voters than its spec gets all that are missing.",
+            "On an adopted cluster, the node needs etcd's unit or manifest and its certificates."
+                    + " Any data there is quarantined."
         },
         footer = {"  quorate member add -c prod", "  quorate member add h4 -c prod --dry-run"})
 public final class MemberAddCommand extends ChangeCommand {
@@ -37,8 +39,8 @@ public final class MemberAddCommand extends ChangeCommand {
         try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
             var plan = services().members().planAdd(cluster, host, terminal());
-            execute(plan, prompt("Add a member"), "Member added");
-            return EvenVoterWarning.warn(terminal(), plan.desired().requireManaged());
+            int code = execute(plan, prompt("Add a member"), "Member added");
+            return Math.max(code, EvenVoterWarning.warn(terminal(), plan));
         }
     }
 }

@@ -31,7 +31,7 @@ public final class MemberPromoteCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBER_LIST)) {
             awaitReady(cluster);
             var plan = services().members().planPromote(cluster, member);
             return execute(

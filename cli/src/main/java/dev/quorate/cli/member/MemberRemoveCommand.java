@@ -2,6 +2,8 @@ package dev.quorate.cli.member;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.OverrideOptions;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Command;
@@ -16,7 +18,9 @@ import java.io.IOException;
         description = {
             "Remove a member and quarantine its data",
             "Refused if the remaining members would have no quorum. Exits with code 3 if the"
-                    + " resulting number of voters is even."
+                    + " resulting number of voters is even.",
+            "On an adopted cluster, etcd is stopped and blocked first, and its data stays in place."
+                    + " If Quorate cannot stop it, the removal needs --override unreachable-hosts."
         },
         footer = {
             "  quorate member remove prod-4 -c prod --dry-run",
@@ -28,14 +32,21 @@ public final class MemberRemoveCommand extends ChangeCommand {
     private String member = "";
 
     @Mixin private ClusterOption option;
+    @Mixin private OverrideOptions override;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBER_LIST)) {
             awaitReady(cluster);
-            var plan = services().members().planRemove(cluster, member);
+            var plan =
+                    services()
+                            .members()
+                            .planRemove(
+                                    cluster,
+                                    member,
+                                    override.reasonFor(Intent.Remove.OVERRIDE, spec.commandLine()));
             execute(plan, prompt("Remove " + member), "Member %s removed".formatted(member));
-            return EvenVoterWarning.warn(terminal(), plan.desired().requireManaged());
+            return EvenVoterWarning.warn(terminal(), plan);
         }
     }
 }

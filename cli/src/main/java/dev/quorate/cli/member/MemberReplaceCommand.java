@@ -20,7 +20,9 @@ import java.io.IOException;
             "Replace a member with a new one",
             "The new member gets a new ID. A member that lost its data is removed first. A healthy"
                 + " member is removed last if a host is free; a local cluster gets a spare host for"
-                + " this."
+                + " this.",
+            "A member of an adopted kubeadm or systemd cluster is replaced on its node, and keeps"
+                    + " its name. Its data is quarantined, and no file of the owner is changed."
         },
         footer = {
             "  quorate member replace prod-2 -c prod",

@@ -33,7 +33,7 @@ public final class QuarantineListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         var warnings = new ArrayList<String>();
-        try (var cluster = clusters().openFor(option.name, Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.name, Capability.PROVISION)) {
             terminal()
                     .print(
                             new Items<>(services().quarantine().list(cluster, warnings)),

@@ -53,7 +53,7 @@ public final class QuarantinePurgeCommand extends BaseCommand {
     public Integer call() throws IOException {
         var terminal = terminal();
         var service = services().quarantine();
-        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.PROVISION)) {
             var plan = service.planPurge(cluster, host, name);
             if (change.dryRun) {
                 service.requireExists(plan);

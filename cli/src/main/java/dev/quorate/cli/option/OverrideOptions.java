@@ -20,7 +20,8 @@ public final class OverrideOptions {
                     "Override a safety check. For stop, restart and upgrade, quorum-margin allows"
                         + " the cluster to lose quorum. For destroy and in-place restores,"
                         + " unreachable-hosts leaves lost hosts as they are, and risks a split"
-                        + " brain if they still serve clients. For restore keys, kubernetes-keys"
+                        + " brain if they still serve clients. For member remove, it removes a"
+                        + " member that Quorate cannot stop. For restore keys, kubernetes-keys"
                         + " writes the keys of Kubernetes objects. For rotate-ca, outdated-escrow"
                         + " continues without the store. For take-over and recover-manager,"
                         + " newer-settings goes back to older settings.")

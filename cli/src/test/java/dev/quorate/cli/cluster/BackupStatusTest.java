@@ -14,6 +14,7 @@ import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.cli.Shell;
 import dev.quorate.manager.host.local.ProcessStart;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 
@@ -95,7 +96,11 @@ class BackupStatusTest {
                         List.of());
         var recovery =
                 new BackupStatus(
-                        new AdoptedSpec("prod", access, SpecReader.defaults().policies()),
+                        new AdoptedSpec(
+                                "prod",
+                                access,
+                                SpecReader.defaults().policies(),
+                                ClusterSpec.ReplacementSettings.OFF),
                         now,
                         true,
                         Optional.of(new RepositorySummary.Newest("id", 7, taken, "hashkv", taken)),

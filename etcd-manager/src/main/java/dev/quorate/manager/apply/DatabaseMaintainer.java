@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 
-/// Executes the steps of a defragmentation. They need only etcd's API, and no host or binaries.
+/// Executes the steps that need only etcd's API, and no host or binaries.
 public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRunner {
     /// etcd responds only when it has finished, which takes minutes for a large database on a slow
     /// disk.
@@ -31,6 +31,9 @@ public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRun
             throws IOException, InterruptedException {
         if (!(step instanceof PlanStep.DatabaseStep database)) {
             return new MembershipChanger(etcd).change(spec.name(), step, seen, permission);
+        }
+        if (database instanceof PlanStep.CompareData comparison) {
+            return new HashComparison(spec.name(), etcd).compare(comparison, seen);
         }
         try {
             send(database, seen, permission);
@@ -70,6 +73,8 @@ public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRun
                         new Maintenance.Defragment(),
                         DEADLINE);
             }
+            case PlanStep.CompareData _ ->
+                    throw new IllegalArgumentException(step + " has a result");
             case PlanStep.DisarmAlarm() -> {
                 for (var member : seen.alarms().getOrDefault(Alarm.NOSPACE, Set.of())) {
                     permission.check();

@@ -4,13 +4,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
-import dev.quorate.manager.host.ssh.ExternalNode;
-import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.observe.FanOut;
-import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.spec.ManagedSpec;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -19,12 +14,7 @@ import java.util.Optional;
 
 /// Reads and writes the tokens on all hosts of a managed or adopted cluster at once. A host that
 /// fails does not stop the others.
-public record HostClaims(
-        ClusterSpec spec,
-        List<HostSpec> targets,
-        SshHost.Owner manager,
-        Host hosts,
-        FanOut fanOut) {
+public record HostClaims(List<HostSpec> targets, Tokens access, FanOut fanOut) {
     private static final Duration INSPECTION_MAX = Duration.ofSeconds(10);
 
     /// @param token empty if the host has none, or if there is a problem
@@ -40,27 +30,40 @@ public record HostClaims(
         Optional<FencingToken> on(HostSpec host) throws IOException, InterruptedException;
     }
 
+    /// Reads and writes the token of one host.
+    public interface Tokens {
+        Optional<FencingToken> token(HostSpec host) throws IOException, InterruptedException;
+
+        /// Records the manager's token, and changes nothing else.
+        void claim(HostSpec host) throws IOException, InterruptedException;
+    }
+
+    /// The tokens of a managed cluster.
+    public record OnHosts(Host hosts) implements Tokens {
+        @Override
+        public Optional<FencingToken> token(HostSpec host)
+                throws IOException, InterruptedException {
+            return hosts.inspect(host, INSPECTION_MAX)
+                    .orElseThrow(() -> new IOException("the disk is not responding"))
+                    .token();
+        }
+
+        @Override
+        public void claim(HostSpec host) throws IOException {
+            hosts.claim(host);
+        }
+    }
+
     /// Changes nothing.
     public List<Reply> read() throws InterruptedException {
-        return onAll(host ->
-                switch (spec) {
-                    case AdoptedSpec adopted -> node(adopted, host).token();
-                    case ManagedSpec _ ->
-                            hosts.inspect(host, INSPECTION_MAX)
-                                    .orElseThrow(
-                                            () -> new IOException("the disk is not responding"))
-                                    .token();
-                });
+        return onAll(access::token);
     }
 
     /// Records the manager's token, and returns the hosts on which that failed.
     public List<Reply> claim() throws InterruptedException {
         List<Reply> replies =
                 onAll(host -> {
-                    switch (spec) {
-                        case AdoptedSpec adopted -> node(adopted, host).claim();
-                        case ManagedSpec _ -> hosts.claim(host);
-                    }
+                    access.claim(host);
                     return Optional.empty();
                 });
         return replies.stream().filter(reply -> reply.problem().isPresent()).toList();
@@ -68,10 +71,6 @@ public record HostClaims(
 
     public static List<ObservedToken> tokens(List<Reply> replies) {
         return replies.stream().flatMap(reply -> reply.token().stream()).toList();
-    }
-
-    private ExternalNode node(AdoptedSpec adopted, HostSpec host) {
-        return new ExternalNode(host, manager, adopted.access().systemdUnit());
     }
 
     private List<Reply> onAll(Call call) throws InterruptedException {

@@ -134,7 +134,7 @@ public final class ManagerFence {
         if (!(decision instanceof Decision.Proceed proceed) || !needsMajority(proceed.step())) {
             return decision;
         }
-        int members = spec.requireManaged().members();
+        int members = spec.desiredMembers().orElse(view.hosts().size());
         List<HostView> candidates = view.hosts();
         if (view.membership().isPresent()) {
             members = view.voters().size();
@@ -166,6 +166,10 @@ public final class ManagerFence {
     /// Applies rule 4 to a view that has passed [#refusal], and returns whether it has contacted a
     /// host.
     public boolean claimLaggingHosts(ClusterSpec spec, ClusterView view) throws IOException {
+        if (view.adopted()) {
+            // Only an operator claims the owner's nodes.
+            return false;
+        }
         FencingToken own = claims.recorded().token();
         boolean contacted = false;
         for (HostView host : view.hosts()) {

@@ -77,7 +77,8 @@ final class ActionAges {
                         dated(remediation.replacements(), now, counted, OLD.toNanos()),
                         dated(remediation.additions(), now, counted, OLD.toNanos()),
                         remediation.suspensions(),
-                        remediation.appliedMembers());
+                        remediation.appliedMembers(),
+                        remediation.rejoin());
         doneAt.keySet().retainAll(counted);
         return dated;
     }

@@ -2,7 +2,10 @@ package dev.quorate.manager.control;
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.OperationListener;
+import dev.quorate.manager.apply.StepRunner;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.node.NodeAccess;
+import dev.quorate.manager.node.NodeExecutor;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ExternalObserver;
 import dev.quorate.manager.observe.KnownMembers;
@@ -21,9 +24,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
-/// Observes a cluster through etcd's API alone, and remembers its members.
-record AdoptedObserver(ClusterContext context, StoredClusterState state, ExternalSpec access)
+/// Observes a cluster through etcd's API, and remembers its members. The nodes are inspected only
+/// for the planner.
+public record AdoptedObserver(
+        ClusterContext context,
+        StoredClusterState state,
+        ExternalSpec access,
+        Supplier<NodeAccess> nodes)
         implements ClusterObserver {
     @Override
     public ClusterView observe(
@@ -60,8 +69,7 @@ record AdoptedObserver(ClusterContext context, StoredClusterState state, Externa
     public PlanPreview preview(Intent intent, ClusterSpec spec, ClusterPki pki)
             throws IOException, InterruptedException {
         Instant now = context.clock().instant();
-        return PlanPreview.of(
-                spec, observe(Observer.Purpose.CHANGE), history(intent, Map.of(), now), now);
+        return PlanPreview.of(spec, observeFor(intent), history(intent, Map.of(), now), now);
     }
 
     @Override
@@ -73,6 +81,26 @@ record AdoptedObserver(ClusterContext context, StoredClusterState state, Externa
     public OperationReport defragment(
             Cluster.Request request, LockManager.HeldLock lock, OperationListener listener)
             throws IOException, InterruptedException {
-        return context.defragment(request, lock, () -> observe(Observer.Purpose.CHANGE), listener);
+        return context.runAdopted(request, lock, listener);
+    }
+
+    ClusterView observeFor(Intent intent) throws IOException, InterruptedException {
+        ClusterView view = observe(Observer.Purpose.CHANGE);
+        return intent.concernsHosts() ? addNodes(view, Observer.Purpose.CHANGE) : view;
+    }
+
+    ClusterView addNodes(ClusterView view, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
+        return access.restoresOnHosts()
+                ? nodes.get().observer().addNodes(view, access, purpose)
+                : view;
+    }
+
+    void expireInspections() {
+        nodes.get().observer().expireInspections();
+    }
+
+    StepRunner executor(ClusterSpec spec) {
+        return new NodeExecutor(spec, context.etcd(), () -> nodes.get().hosts());
     }
 }

@@ -19,6 +19,9 @@ import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.host.ssh.SshHost;
+import dev.quorate.manager.node.NodeAccess;
+import dev.quorate.manager.node.NodeHosts;
+import dev.quorate.manager.node.NodeObserver;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.observe.ExpectedOwner;
@@ -43,6 +46,8 @@ import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -52,8 +57,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// An open handle to a cluster, with everything needed to observe it and, if it is managed, to
-/// change it.
+/// An open handle to a cluster, with everything needed to observe it and to change it.
 public final class Cluster implements AutoCloseable {
 
     /// The timeout for probing one member. Only a hung member takes this long.
@@ -68,6 +72,7 @@ public final class Cluster implements AutoCloseable {
     private final Clock clock;
     private final ClusterContext context;
     private volatile ClusterObserver observer;
+    private @Nullable NodeAccess nodes;
 
     private final ClusterConnector connector;
     private final ClientCredentials credentials;
@@ -109,9 +114,7 @@ public final class Cluster implements AutoCloseable {
         this.hosts = connector.hosts().connect(hostOwner);
         var fence =
                 new ManagerFence(state.claims(), hosts, () -> connector.publisher().publish(this));
-        var diagnosis =
-                new DataDiagnosis(
-                        hosts, connector.data().reader(state), state, connector.fanOut(), clock);
+        DataDiagnosis diagnosis = diagnosisOf(new DataDiagnosis.OnHosts(hosts));
 
         this.context =
                 new ClusterContext(
@@ -131,7 +134,14 @@ public final class Cluster implements AutoCloseable {
 
                             @Override
                             public DataDiagnosis diagnosis() {
-                                return diagnosis;
+                                return adopted ? nodes().diagnosis() : diagnosis;
+                            }
+
+                            @Override
+                            public Optional<AdoptedObserver> adopted() {
+                                return observer instanceof AdoptedObserver found
+                                        ? Optional.of(found)
+                                        : Optional.empty();
                             }
 
                             @Override
@@ -158,7 +168,7 @@ public final class Cluster implements AutoCloseable {
                         clock);
         this.observer =
                 adopted
-                        ? new AdoptedObserver(context, state, external.orElseThrow())
+                        ? new AdoptedObserver(context, state, external.orElseThrow(), this::nodes)
                         : new ManagedObserver(context, state);
     }
 
@@ -205,7 +215,7 @@ public final class Cluster implements AutoCloseable {
     /// @throws OperatorException [Failure#REFUSED] if this is up to the cluster's owner
     public void require(Capability wanted) {
         if (!can(wanted)) {
-            throw external.orElseThrow().notManaged(name());
+            throw external.orElseThrow().lacks(wanted, name());
         }
     }
 
@@ -270,9 +280,60 @@ public final class Cluster implements AutoCloseable {
         return new ExternalNode(host, hostOwner, external.orElseThrow().systemdUnit());
     }
 
+    /// Connects on first use, because most commands need no node.
+    private synchronized NodeAccess nodes() {
+        if (nodes == null) {
+            nodes = connect(external.orElseThrow());
+        }
+        return nodes;
+    }
+
+    private NodeAccess connect(ExternalSpec access) {
+        NodeHosts connected = connector.nodes().connect(hostOwner, access);
+        DataDiagnosis diagnosis = diagnosisOf(connected);
+        return new NodeAccess(
+                connected,
+                diagnosis,
+                new NodeObserver(state, etcd, connected, diagnosis, connector.fanOut(), clock));
+    }
+
+    private DataDiagnosis diagnosisOf(DataDiagnosis.Source source) {
+        return new DataDiagnosis(
+                source, connector.data().reader(state), state, connector.fanOut(), clock);
+    }
+
     /// Returns the access to the tokens on the hosts of a spec of this cluster.
     public HostClaims hostClaims(ClusterSpec spec) {
-        return new HostClaims(spec, spec.accessibleHosts(), hostOwner, hosts, connector.fanOut());
+        boolean onNodes = external.isPresent() && !spec.accessibleHosts().isEmpty();
+        HostClaims.Tokens tokens =
+                onNodes
+                        ? connector.nodes().connect(hostOwner, spec.requireExternal())
+                        : new HostClaims.OnHosts(hosts);
+        return new HostClaims(spec.accessibleHosts(), tokens, connector.fanOut());
+    }
+
+    /// Returns the last lines of the log of the member on a host.
+    public List<String> log(HostSpec host, int linesMax) throws IOException, InterruptedException {
+        return external.isPresent()
+                ? nodes().hosts().log(host, linesMax)
+                : hosts.log(host, linesMax);
+    }
+
+    /// Like [#observe(Duration)], but also inspects the nodes of an adopted cluster.
+    public ClusterView observeWithHosts(Duration deadline)
+            throws IOException, InterruptedException {
+        return observeWithHosts(spec(), deadline);
+    }
+
+    /// @param spec may differ from the stored one
+    public ClusterView observeWithHosts(ClusterSpec spec, Duration deadline)
+            throws IOException, InterruptedException {
+        ClusterView view = observe(spec, deadline);
+        if (external.isEmpty() || !spec.can(Capability.CHANGE_MEMBERS)) {
+            return view;
+        }
+        NodeAccess access = connectsAsIn(spec) ? nodes() : connect(spec.requireExternal());
+        return access.observer().addNodes(view, spec.requireExternal(), Observer.Purpose.CHANGE);
     }
 
     public ClusterRecord record() throws IOException {
@@ -315,9 +376,9 @@ public final class Cluster implements AutoCloseable {
             throws IOException {
         var spec = spec();
         var access = spec.requireExternal().withHosts(hosts).withEndpoints(endpoints);
-        write(new AdoptedSpec(spec.name(), access, spec.policies()));
+        write(AdoptedSpec.withAccess(spec, access));
         state.write(KnownMembers.without(endpoints, leftOut, clock.instant()));
-        observer = new AdoptedObserver(context, state, access);
+        observer = new AdoptedObserver(context, state, access, this::nodes);
     }
 
     public ExpectedOwner owner() throws IOException {
@@ -351,17 +412,16 @@ public final class Cluster implements AutoCloseable {
         return observer.observe(spec(), deadline, retry, Observer.Purpose.STATUS);
     }
 
-    /// Returns the context for operations, which exists only for a managed cluster.
+    /// Returns the context for operations.
     public ClusterContext context() {
-        require(Capability.CHANGE_MEMBERS);
         return context;
     }
 
     /// Previews the steps that this intent would take now.
     public PlanPreview preview(Intent intent, ClusterSpec wanted)
             throws IOException, InterruptedException {
-        if (!(intent instanceof Intent.Defragment)) {
-            require(Capability.CHANGE_MEMBERS);
+        if (intent.concernsHosts()) {
+            require(Capability.CHANGE_MEMBER_LIST);
         }
         return observer.preview(intent, wanted, pki);
     }
@@ -423,9 +483,8 @@ public final class Cluster implements AutoCloseable {
         return context().run(request, lock, _ -> binaries, restoredData, listener);
     }
 
-    /// Runs or resumes a defragmentation, which is the only operation on an external cluster. It
-    /// excludes snapshots, because a member would stay blocked until it has sent the whole
-    /// snapshot.
+    /// Runs or resumes a defragmentation. It excludes snapshots, because a member would stay
+    /// blocked until it has sent the whole snapshot.
     ///
     /// @param lock the [Role#OPERATION] lock
     /// @param lockTimeout how long to wait for another command's snapshot

@@ -8,8 +8,10 @@ import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.RoutedHosts;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.host.ssh.SshHost;
+import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -25,7 +27,8 @@ public record ClusterConnector(
         FanOut fanOut,
         Clock clock,
         Publisher publisher,
-        DataPort data) {
+        DataPort data,
+        NodesPort nodes) {
     private static final int PROBES_MAX = 64;
 
     /// Creates a connector for clusters that have no backup store, and whose data files are never
@@ -40,7 +43,10 @@ public record ClusterConnector(
                 _ ->
                         (_, _, _) -> {
                             throw new IOException("no data reader is connected");
-                        });
+                        },
+                (_, _) -> {
+                    throw new IllegalStateException("no access to nodes is connected");
+                });
     }
 
     /// Uploads a cluster's escrow and token within a bounded time.
@@ -50,7 +56,7 @@ public record ClusterConnector(
     }
 
     public ClusterConnector withPublisher(Publisher other) {
-        return new ClusterConnector(etcd, hosts, fanOut, clock, other, data);
+        return new ClusterConnector(etcd, hosts, fanOut, clock, other, data, nodes);
     }
 
     /// Creates the reader for the data files of a cluster's members.
@@ -59,7 +65,16 @@ public record ClusterConnector(
     }
 
     public ClusterConnector withData(DataPort other) {
-        return new ClusterConnector(etcd, hosts, fanOut, clock, publisher, other);
+        return new ClusterConnector(etcd, hosts, fanOut, clock, publisher, other, nodes);
+    }
+
+    /// Creates the access to the nodes of an adopted cluster without contacting any of them.
+    public interface NodesPort {
+        NodeHosts connect(SshHost.Owner owner, ExternalSpec access);
+    }
+
+    public ClusterConnector withNodes(NodesPort other) {
+        return new ClusterConnector(etcd, hosts, fanOut, clock, publisher, data, other);
     }
 
     /// Creates an etcd client without contacting any member.

@@ -78,6 +78,11 @@ public record ClusterContext(
         /// Returns the same instance for each call.
         DataDiagnosis diagnosis();
 
+        /// Returns empty for a managed cluster.
+        default Optional<AdoptedObserver> adopted() {
+            return Optional.empty();
+        }
+
         /// Returns empty if no other manager can exist.
         default Optional<ManagerFence> fence() {
             return Optional.empty();
@@ -288,26 +293,26 @@ public record ClusterContext(
             throws IOException, InterruptedException {
         var spec = managedSpec();
         var observer = observer(spec, Duration.ZERO);
-        return defragment(
-                request,
-                lock,
-                () -> observer.observe(spec, owner(), ProbeTimeout.NORMAL),
-                listener);
-    }
-
-    OperationReport defragment(
-            Request request,
-            HeldLock lock,
-            OperationRunner.ViewSupplier views,
-            OperationListener listener)
-            throws IOException, InterruptedException {
-        var spec = spec();
         return run(
                 request,
                 lock,
                 open(request, spec, lock),
-                views,
+                () -> observer.observe(spec, owner(), ProbeTimeout.NORMAL),
                 new DatabaseMaintainer(spec, etcd),
+                listener);
+    }
+
+    /// Runs or resumes an operation on an adopted cluster, which needs no binaries.
+    public OperationReport runAdopted(Request request, HeldLock lock, OperationListener listener)
+            throws IOException, InterruptedException {
+        ClusterSpec spec = spec();
+        AdoptedObserver observer = subject.adopted().orElseThrow();
+        return run(
+                request,
+                lock,
+                open(request, spec, lock),
+                () -> observer.observeFor(request.intent()),
+                observer.executor(spec),
                 listener);
     }
 
@@ -423,7 +428,7 @@ public record ClusterContext(
 
     /// @param steady the clock for timeouts; certificates use the wall clock
     OperationRunner runner(
-            ManagedSpec spec,
+            ClusterSpec spec,
             OperationRunner.ViewSupplier views,
             RunControl turn,
             HeldLock lock,
@@ -432,31 +437,34 @@ public record ClusterContext(
             Clock steady,
             OperationListener listener)
             throws IOException {
-        var record = state.record();
+        StepRunner executor =
+                subject.adopted().isPresent()
+                        ? subject.adopted().get().executor(spec)
+                        : executor(spec.requireManaged(), lock, binaries, restoredData);
         return new OperationRunner(
+                spec, views, executor, subject.hook(spec), subject.fence(), turn, steady, listener);
+    }
+
+    private StepRunner executor(
+            ManagedSpec spec,
+            HeldLock lock,
+            ClusterReconciler.Binaries binaries,
+            Optional<RestoredData> restoredData)
+            throws IOException {
+        var record = state.record();
+        return new StepExecutor(
                 spec,
-                views,
-                new StepExecutor(
-                        spec,
-                        new IdentityTemplate(subject.managerUid(), record.name(), record.uid()),
-                        new MembershipChanger(etcd),
-                        hosts.fenced(lock),
-                        certificates,
-                        (start, seen) ->
-                                binaries.of(
-                                        start.mode()
-                                                        instanceof
-                                                        PlanStep.StartMode.Change(var settings)
-                                                ? settings.version()
-                                                : memberVersions()
-                                                        .toStart(start.member(), spec, seen)),
-                        restoredData,
-                        clock),
-                subject.hook(spec),
-                subject.fence(),
-                turn,
-                steady,
-                listener);
+                new IdentityTemplate(subject.managerUid(), record.name(), record.uid()),
+                new MembershipChanger(etcd),
+                hosts.fenced(lock),
+                certificates,
+                (start, seen) ->
+                        binaries.of(
+                                start.mode() instanceof PlanStep.StartMode.Change(var settings)
+                                        ? settings.version()
+                                        : memberVersions().toStart(start.member(), spec, seen)),
+                restoredData,
+                clock);
     }
 
     /// Returns whether the intent bootstraps a cluster, and so names its members itself.

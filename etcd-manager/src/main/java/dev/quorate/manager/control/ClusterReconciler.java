@@ -25,6 +25,7 @@ import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanResult;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -51,6 +52,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     private static final Duration NEVER = Duration.ofDays(3_650);
 
     private final ClusterContext cluster;
+    private final Optional<AdoptedObserver> adopted;
     private final Supervisor watch;
     private final Binaries binaries;
     private final InstantSource clock;
@@ -115,6 +117,7 @@ public final class ClusterReconciler implements ClusterMonitor {
             ConditionTracker tracker,
             EventRecorder events) {
         this.cluster = cluster;
+        this.adopted = cluster.subject().adopted();
         this.watch = watch;
         this.binaries = binaries;
         this.clock = clock;
@@ -144,6 +147,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         watch.check();
         var state = cluster.record().state();
         if (state == State.RESTORING
+                && adopted.isEmpty()
                 && interrupted.holder().isEmpty()
                 && ManagedDriver.catchUp(
                         cluster,
@@ -171,10 +175,12 @@ public final class ClusterReconciler implements ClusterMonitor {
             return pollInterval.untilNext(true, watch.clusters());
         }
         readJournal();
-        var spec = cluster.managedSpec();
+        ClusterSpec spec = cluster.spec();
         var view = observe(spec, Observer.Purpose.MONITOR);
         // The signal that stops the daemon may have ended its SSH connections too.
-        if (watch.stopping() || ManagedDriver.catchUp(cluster, spec, view)) {
+        if (watch.stopping()
+                || (adopted.isEmpty()
+                        && ManagedDriver.catchUp(cluster, spec.requireManaged(), view))) {
             return Duration.ZERO;
         }
         Optional<ManagerFence> fence = cluster.subject().fence();
@@ -232,7 +238,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     /// Catches up after a failed hook, a killed manager or a membership change outside Quorate.
-    private void runHookIfDue(ManagedSpec spec, ClusterView view)
+    private void runHookIfDue(ClusterSpec spec, ClusterView view)
             throws IOException, InterruptedException {
         var hook = cluster.subject().hook(spec);
         if (hook.isEmpty() || !hook.get().due(view) || interrupted.holder().isPresent()) {
@@ -276,22 +282,25 @@ public final class ClusterReconciler implements ClusterMonitor {
         events.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
     }
 
-    private ClusterView observe(ManagedSpec spec, Observer.Purpose purpose)
+    private ClusterView observe(ClusterSpec spec, Observer.Purpose purpose)
             throws IOException, InterruptedException {
         tracker.load();
         var begun = monotonic.nanos();
-        var view = observer(spec).observe(spec, cluster.owner(), pollInterval.deadline(), purpose);
+        var view = probe(spec, pollInterval.deadline(), purpose);
         // This machine may be the slow one, so a member is not reported before it has had more
         // time.
         if (purpose == Observer.Purpose.MONITOR && !late.containsAll(late(view))) {
             tracker.observe(view);
             begun = monotonic.nanos();
-            view = observer(spec).observe(spec, cluster.owner(), Probes.CONFIRM, purpose);
+            view = probe(spec, Probes.CONFIRM, purpose);
         }
         late = late(view);
         var took = Duration.ofNanos(monotonic.nanos() - begun);
         pollInterval = pollInterval.after(view, took);
         watch.listener().observed(spec, view, took);
+        if (adopted.isPresent()) {
+            view = adopted.get().addNodes(view, purpose);
+        }
         tracker.observe(view);
         ages.observe(view);
         var quorum =
@@ -315,6 +324,17 @@ public final class ClusterReconciler implements ClusterMonitor {
                 .toList();
     }
 
+    private ClusterView probe(ClusterSpec spec, Duration deadline, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
+        if (adopted.isPresent()) {
+            // No host shows here that a silent member has exited, so each gets the full time before
+            // it is reported.
+            Duration time = purpose == Observer.Purpose.MONITOR ? Probes.CONFIRM : Probes.BRIEF;
+            return adopted.get().observe(spec, time, Probes.BRIEF, purpose);
+        }
+        return observer(spec.requireManaged()).observe(spec, cluster.owner(), deadline, purpose);
+    }
+
     private Observer observer(ManagedSpec spec) {
         var known = cachedObserver;
         if (known == null || !known.spec().equals(spec)) {
@@ -334,11 +354,12 @@ public final class ClusterReconciler implements ClusterMonitor {
             if (cachedObserver != null) {
                 cachedObserver.observer().expireInspections();
             }
+            adopted.ifPresent(AdoptedObserver::expireInspections);
             watch.listener().read(operations);
         }
     }
 
-    private PlanResult decide(ManagedSpec spec, ClusterView view) throws IOException {
+    private PlanResult decide(ClusterSpec spec, ClusterView view) throws IOException {
         var now = clock.instant();
         // An election gets its full timeout, even if the cluster has been degraded for days.
         var since = withoutQuorumSince == null ? degradedSince : withoutQuorumSince;
@@ -365,10 +386,12 @@ public final class ClusterReconciler implements ClusterMonitor {
         };
     }
 
-    private Duration act(ManagedSpec spec, Decision decision, Optional<Operation> resumed)
+    private Duration act(ClusterSpec spec, Decision decision, Optional<Operation> resumed)
             throws IOException, InterruptedException {
         // Installing binaries can take long, so it is done before taking the lock.
-        var _ = binaries.of(journal.rollouts().versions().highest(spec));
+        if (adopted.isEmpty()) {
+            var _ = binaries.of(journal.rollouts().versions().highest(spec.requireManaged()));
+        }
         var holder = interrupted.holder();
         if (holder.isPresent()) {
             return waitForLock(holder.get());
@@ -381,7 +404,10 @@ public final class ClusterReconciler implements ClusterMonitor {
             if (!backoff.hasFailed()) {
                 events.acting(request.command(), clock.instant());
             }
-            var wanted = resumed.flatMap(Operation::members).map(spec::withMembers).orElse(spec);
+            var wanted =
+                    resumed.flatMap(Operation::members)
+                            .<ClusterSpec>map(members -> spec.requireManaged().withMembers(members))
+                            .orElse(spec);
             var ended = run(spec, wanted, request, lock);
             interrupted.resumed();
             // Do not report the cluster as healthy yet. The next round may find other problems.
@@ -400,8 +426,8 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     /// Returns whether the spec or the journal has changed since the decision.
-    private boolean outdated(ManagedSpec decidedFor) throws IOException {
-        return !cluster.managedSpec().equals(decidedFor)
+    private boolean outdated(ClusterSpec decidedFor) throws IOException {
+        return !cluster.spec().equals(decidedFor)
                 || !cluster.state().journal().stamp().equals(journalStamp);
     }
 
@@ -445,7 +471,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     }
 
     /// @param wanted the spec with the requested number of voters
-    private Outcome run(ManagedSpec spec, ManagedSpec wanted, Request request, HeldLock lock)
+    private Outcome run(ClusterSpec spec, ClusterSpec wanted, Request request, HeldLock lock)
             throws IOException, InterruptedException {
         var opened = cluster.open(request, wanted, lock);
         readJournal();

@@ -457,7 +457,8 @@ public final class ClusterRegistry {
                                                 Optional.empty(),
                                                 before.unit())
                                         .completedBy(after),
-                                stored.policies()));
+                                stored.policies(),
+                                stored.replacement()));
     }
 
     /// Chooses the backup directory for an adoption that names no store: the one of an earlier

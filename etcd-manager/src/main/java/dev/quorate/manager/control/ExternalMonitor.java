@@ -3,14 +3,15 @@ package dev.quorate.manager.control;
 import dev.quorate.Clock;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
+import dev.quorate.manager.state.ClusterRecord;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// Monitors an external cluster. It reports observations like a [ClusterReconciler], but has no
-/// planner and therefore cannot change the cluster.
+/// Monitors an external cluster. While its spec asks for automatic repair, a [ClusterReconciler]
+/// takes over.
 public final class ExternalMonitor implements ClusterMonitor {
     /// Nothing is repaired, so there is no need to poll as often as for a managed cluster.
     private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -19,7 +20,8 @@ public final class ExternalMonitor implements ClusterMonitor {
 
     private final ClusterReconciler.Supervisor daemon;
     private final Clock clock;
-    private final EventRecorder events;
+    private EventRecorder events;
+    private Optional<ClusterReconciler> repair = Optional.empty();
     private Cluster cluster;
 
     /// @param cluster closed with the monitor
@@ -36,10 +38,14 @@ public final class ExternalMonitor implements ClusterMonitor {
     public Duration round() throws IOException, InterruptedException {
         daemon.check();
         var spec = cluster.spec();
-        if (!cluster.connectsAsIn(spec)) {
-            var reopened = cluster.reopen();
-            cluster.close();
-            cluster = reopened;
+        boolean repairs =
+                spec.repairsAutomatically()
+                        && cluster.record().state() == ClusterRecord.State.ACTIVE;
+        if (!cluster.connectsAsIn(spec) || repairs != repair.isPresent()) {
+            reopen(repairs);
+        }
+        if (repair.isPresent()) {
+            return repair.get().round();
         }
         var begun = Stopwatch.start(clock);
         var view = cluster.observe(spec, DEADLINE);
@@ -53,7 +59,7 @@ public final class ExternalMonitor implements ClusterMonitor {
                             ? "no member is responding"
                             : "quorum cannot be confirmed";
             events.waiting(
-                    problem + "; Quorate does not repair adopted clusters",
+                    problem + "; the daemon does not recover a quorum",
                     view.at(),
                     Optional.empty());
         }
@@ -62,11 +68,36 @@ public final class ExternalMonitor implements ClusterMonitor {
 
     @Override
     public void report(OperatorException problem) throws IOException {
-        events.refused(problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
+        if (repair.isPresent()) {
+            repair.get().report(problem);
+        } else {
+            events.refused(
+                    problem.code().name(), problem.problem(), problem.remedy(), clock.instant());
+        }
+    }
+
+    private void reopen(boolean repairs) throws IOException {
+        Cluster reopened = cluster.reopen();
+        close();
+        cluster = reopened;
+        repair = Optional.empty();
+        if (repairs) {
+            repair =
+                    Optional.of(
+                            ClusterReconciler.create(
+                                    cluster.context(),
+                                    daemon,
+                                    _ -> {
+                                        throw new IllegalStateException(
+                                                "the owner provides the binaries");
+                                    }));
+        } else {
+            events = EventRecorder.of(cluster.state(), daemon.listener());
+        }
     }
 
     @Override
     public void close() {
-        cluster.close();
+        repair.ifPresentOrElse(ClusterReconciler::close, cluster::close);
     }
 }

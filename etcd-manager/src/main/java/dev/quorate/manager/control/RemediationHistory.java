@@ -12,6 +12,7 @@ import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
 import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.RejoinProgress;
 import dev.quorate.manager.plan.model.RemediationState;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
@@ -45,6 +46,7 @@ final class RemediationHistory {
     private final Set<MemberId> learners = new LinkedHashSet<>();
     private final Set<MemberId> removed = new LinkedHashSet<>();
     private boolean lastRemovedVoter;
+    private RejoinProgress rejoin = RejoinProgress.NONE;
     private Optional<Integer> applied = Optional.empty();
 
     RemediationHistory copy() {
@@ -58,6 +60,7 @@ final class RemediationHistory {
         copy.removed.addAll(removed);
         copy.lastRemovedVoter = lastRemovedVoter;
         copy.applied = applied;
+        copy.rejoin = rejoin;
         return copy;
     }
 
@@ -70,7 +73,8 @@ final class RemediationHistory {
             List<Instant> additions,
             List<MemberId> learners,
             List<MemberId> removed,
-            Optional<Integer> applied) {}
+            Optional<Integer> applied,
+            Optional<RejoinProgress> rejoin) {}
 
     Saved save() {
         var recent = new HashMap<>(restarts);
@@ -83,7 +87,8 @@ final class RemediationHistory {
                 latest(additions),
                 latest(learners),
                 latest(removed),
-                applied);
+                applied,
+                Optional.of(rejoin));
     }
 
     static RemediationHistory of(Saved saved) {
@@ -96,6 +101,7 @@ final class RemediationHistory {
         history.learners.addAll(saved.learners);
         history.removed.addAll(saved.removed);
         history.applied = saved.applied;
+        history.rejoin = saved.rejoin.orElse(RejoinProgress.NONE);
         return history;
     }
 
@@ -137,6 +143,9 @@ final class RemediationHistory {
                             case OPENED, CLOSED -> {}
                         }
                     });
+            if (entry.type() == JournalEntry.Type.CLOSED) {
+                rejoin = rejoin.afterClose();
+            }
         }
     }
 
@@ -150,10 +159,12 @@ final class RemediationHistory {
                 replacements,
                 additions,
                 suspensions,
-                applied);
+                applied,
+                rejoin);
     }
 
     private void announced(Intent intent, PlanStep step, Instant at) {
+        rejoin = rejoin.afterIntent(intent, step);
         var automatic = intent instanceof Intent.Repair;
         switch (step) {
             case StartMember start -> {
@@ -210,6 +221,7 @@ final class RemediationHistory {
     }
 
     private void done(Intent intent, PlanStep step) {
+        rejoin = rejoin.afterSuccess(step);
         if (step instanceof PromoteLearner promote) {
             voters.add(promote.id());
             // A successful join clears earlier additions, including those whose result was never
@@ -235,6 +247,7 @@ final class RemediationHistory {
     }
 
     private void undone(Intent intent, PlanStep step) {
+        rejoin = rejoin.afterRejection(step);
         var automatic = intent instanceof Intent.Repair;
         if (step instanceof PromoteLearner promote) {
             learners.add(promote.id());

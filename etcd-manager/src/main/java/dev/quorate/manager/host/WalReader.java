@@ -113,6 +113,25 @@ public final class WalReader {
         }
     }
 
+    /// Returns the last index of a log, given the start of its first and only segment. Empty if the
+    /// log continues after these bytes.
+    public static OptionalLong lastIndexOfShortLog(byte[] start) {
+        var frames = ByteBuffer.wrap(start).order(ByteOrder.LITTLE_ENDIAN);
+        long last = 0;
+        while (frames.remaining() >= Long.BYTES) {
+            long bytes = frameBytes(frames.getLong());
+            if (bytes == 0) {
+                return OptionalLong.of(last);
+            }
+            if (bytes > frames.remaining()) {
+                break;
+            }
+            last = after(last, frames.slice(frames.position(), (int) bytes));
+            frames.position(frames.position() + (int) bytes);
+        }
+        return OptionalLong.empty();
+    }
+
     private static long frameBytes(long field) {
         var padding = field < 0 ? (field >>> 56) & 0x7 : 0;
         return (field & LENGTH_MASK) + padding;

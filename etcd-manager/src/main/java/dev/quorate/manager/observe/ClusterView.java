@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /// @param hosts the hosts in the order of the spec
 /// @param members the members with their hosts, in the order of the member list; derived from the
 ///   other components and cached
-/// @param endpoints the probed URLs of an external cluster, which has no hosts
+/// @param endpoints the probed URLs of an external cluster, which has hosts only after [#withNodes]
 /// @param version observed only for an upgrade; empty unless every responding voter reported it
 public record ClusterView(
         Instant at,
@@ -56,6 +56,44 @@ public record ClusterView(
 
     public ClusterView withVersion(Optional<ClusterVersion> other) {
         return new ClusterView(at, membership, hosts, members, endpoints, other);
+    }
+
+    /// Returns whether this is the view of an adopted cluster.
+    public boolean adopted() {
+        return !endpoints.isEmpty();
+    }
+
+    /// Returns the view of an adopted cluster together with its nodes.
+    public ClusterView withNodes(List<HostView> nodes) {
+        return with(membership, nodes);
+    }
+
+    /// Returns the view with another member list and other hosts, from which the members are
+    /// derived again.
+    public ClusterView with(Optional<Membership> list, List<HostView> changed) {
+        if (!adopted()) {
+            return new ClusterView(at, list, changed);
+        }
+        var derived = new ArrayList<MemberView>();
+        for (Member member : list.map(Membership::members).orElse(List.of())) {
+            Optional<MemberView> before = member(member.id());
+            State state =
+                    before.flatMap(MemberView::answered)
+                            .map(status -> MemberView.answering(member, status))
+                            .or(() -> before.map(MemberView::state))
+                            .orElse(State.UNSTARTED);
+            var seen =
+                    new MemberView(
+                            member, Optional.empty(), state, before.flatMap(MemberView::external));
+            derived.add(hostOf(member, changed).map(seen::onNode).orElse(seen));
+        }
+        return new ClusterView(at, list, changed, derived, endpoints);
+    }
+
+    public Optional<MemberView> memberAt(String peerUrl) {
+        return members.stream()
+                .filter(seen -> seen.member().peerUrls().contains(peerUrl))
+                .findFirst();
     }
 
     private static List<MemberView> members(Optional<Membership> membership, List<HostView> hosts) {
@@ -93,7 +131,7 @@ public record ClusterView(
 
     private static Optional<HostView> hostOf(Member member, List<HostView> hosts) {
         for (var seen : hosts) {
-            if (member.peerUrls().contains(seen.spec().peerUrl())) {
+            if (member.peerUrls().contains(seen.peerUrl())) {
                 return Optional.of(seen);
             }
         }
@@ -158,7 +196,9 @@ public record ClusterView(
     /// Returns the result for each client URL that was probed.
     public Map<String, ProbeResult> probes() {
         var probes = new LinkedHashMap<String, ProbeResult>();
-        hosts.forEach(at -> probes.put(at.spec().clientUrl(), at.probe()));
+        if (!adopted()) {
+            hosts.forEach(at -> probes.put(at.spec().clientUrl(), at.probe()));
+        }
         endpoints.forEach(at -> probes.put(at.url().toString(), at.probe()));
         return probes;
     }
@@ -211,13 +251,16 @@ public record ClusterView(
     /// Counts the healthy voters. Members of an external cluster may be unreachable from here while
     /// they serve others, so there one linearizable read counts as a healthy majority.
     public Quorum quorum() {
-        var voters = voters();
-        var counted =
-                new Quorum(
-                        voters.size(), (int) voters.stream().filter(MemberView::healthy).count());
+        Quorum counted = provenQuorum();
         return endpoints.isEmpty() || counted.healthy() == 0 || counted.held()
                 ? counted
                 : new Quorum(counted.voters(), counted.required());
+    }
+
+    /// Counts only the voters that have shown that they are healthy.
+    public Quorum provenQuorum() {
+        var voters = voters();
+        return new Quorum(voters.size(), (int) voters.stream().filter(MemberView::healthy).count());
     }
 
     /// Returns whether [#quorum] is only a lower bound, because some voters of an external cluster

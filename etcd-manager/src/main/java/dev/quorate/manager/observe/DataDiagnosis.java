@@ -12,6 +12,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -48,7 +49,7 @@ public final class DataDiagnosis implements AutoCloseable {
     /// upgrade is not delayed.
     private static final int OPERATION_STARTS = 2;
 
-    private final Host hosts;
+    private final Source hosts;
     private final DataReader reader;
     private final Results results;
     private final FanOut fanOut;
@@ -57,12 +58,34 @@ public final class DataDiagnosis implements AutoCloseable {
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile Runnable cancel = () -> {};
 
+    /// Lists and copies the files of the member on a host.
+    public interface Source {
+        /// Returns [DataFiles#NONE] for a running member.
+        DataFiles files(HostSpec host) throws IOException, InterruptedException;
+
+        /// @param target becomes the copy of `member`; only its parent exists
+        void copy(HostSpec host, Path target) throws IOException, InterruptedException;
+    }
+
+    /// The files of a managed cluster.
+    public record OnHosts(Host hosts) implements Source {
+        @Override
+        public DataFiles files(HostSpec host) throws IOException {
+            return hosts.inspect(host).files();
+        }
+
+        @Override
+        public void copy(HostSpec host, Path target) throws IOException {
+            hosts.copyData(host, Optional.empty(), target);
+        }
+    }
+
     /// Reads a temporary copy of a member's files.
     public interface DataReader {
         /// @param files the files that the copy must have
         /// @throws IOException if the files cannot be copied or read
-        Optional<DataCheck.Finding> read(Host hosts, HostSpec host, DataFiles files)
-                throws IOException;
+        Optional<DataCheck.Finding> read(Source hosts, HostSpec host, DataFiles files)
+                throws IOException, InterruptedException;
     }
 
     /// Stores the last result for each host.
@@ -76,7 +99,7 @@ public final class DataDiagnosis implements AutoCloseable {
     private record Attempts(int count, long nextNanos) {}
 
     public DataDiagnosis(
-            Host hosts, DataReader reader, Results results, FanOut fanOut, MonotonicClock clock) {
+            Source hosts, DataReader reader, Results results, FanOut fanOut, MonotonicClock clock) {
         this.hosts = hosts;
         this.reader = reader;
         this.results = results;
@@ -210,12 +233,12 @@ public final class DataDiagnosis implements AutoCloseable {
 
     private void examine(HostSpec host) {
         try {
-            DataFiles before = hosts.inspect(host).files();
+            DataFiles before = hosts.files(host);
             if (before.equals(DataFiles.NONE)) {
                 return;
             }
             var check = new DataCheck(before, reader.read(hosts, host, before));
-            if (check.appliesTo(hosts.inspect(host).files())) {
+            if (check.appliesTo(hosts.files(host))) {
                 results.writeDataCheck(host.name(), check);
             }
         } catch (IOException | UncheckedIOException | OperatorException failed) {
@@ -224,6 +247,8 @@ public final class DataDiagnosis implements AutoCloseable {
                     .addKeyValue("dataDir", host.dataDir())
                     .addKeyValue("problem", failed.toString())
                     .log("cannot check the member's data for corruption");
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
         } finally {
             backOff(host.name());
         }

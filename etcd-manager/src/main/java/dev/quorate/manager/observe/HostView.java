@@ -67,6 +67,7 @@ public record HostView(
     /// @param token of the last manager that has changed or claimed the host
     /// @param returned the quarantine directories of members that have outlived an in-place restore
     /// @param files the data files of a member that does not run
+    /// @param node present for a node of an adopted cluster
     public record Diagnostics(
             OptionalLong logEnd,
             String otherVolume,
@@ -76,7 +77,8 @@ public record HostView(
             int restarts,
             Optional<FencingToken> token,
             List<String> returned,
-            DataFiles files) {
+            DataFiles files,
+            Optional<NodeView> node) {
         public static final Diagnostics NONE = new Diagnostics(OptionalLong.empty(), "", List.of());
 
         public Diagnostics(OptionalLong logEnd, String otherVolume, List<String> drift) {
@@ -98,7 +100,8 @@ public record HostView(
                     0,
                     Optional.empty(),
                     List.of(),
-                    DataFiles.NONE);
+                    DataFiles.NONE,
+                    Optional.empty());
         }
 
         public Diagnostics {
@@ -224,6 +227,47 @@ public record HostView(
                 exitCause,
                 new ProbeResult.NoResponse("superseded"),
                 diagnostics);
+    }
+
+    public Optional<NodeView> node() {
+        return diagnostics.node();
+    }
+
+    /// @throws java.util.NoSuchElementException if the cluster is managed
+    public NodeView requireNode() {
+        return node().orElseThrow();
+    }
+
+    public HostView withNode(NodeView node) {
+        var changed =
+                new Diagnostics(
+                        diagnostics.logEnd,
+                        diagnostics.otherVolume,
+                        diagnostics.drift,
+                        diagnostics.freeBytes,
+                        diagnostics.readOnly,
+                        diagnostics.restarts,
+                        diagnostics.token,
+                        diagnostics.returned,
+                        diagnostics.files,
+                        Optional.of(node));
+        return new HostView(
+                spec, reachable, identity, runningSince, data, exitCause, probe, changed);
+    }
+
+    /// Returns the URL that identifies this host in etcd's member list.
+    public String peerUrl() {
+        return node().isPresent() ? requireNode().peerUrl() : spec.peerUrl();
+    }
+
+    /// Returns whether the log on a node is that of this member.
+    public boolean hasLogOf(MemberId member) {
+        return identity.flatMap(DataOwner::id).equals(Optional.of(member));
+    }
+
+    /// Returns whether etcd runs, or the owner of an adopted cluster could start it at any time.
+    public boolean mayRun() {
+        return running() || node().filter(node -> !node.blocked()).isPresent();
     }
 
     public String name() {

@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /// Turns the facts from a host's inspection into its [HostView].
-final class HostViews {
+public final class HostViews {
     private final ExpectedFlags expected;
     private final ServerInspections inspections;
 
@@ -91,7 +91,8 @@ final class HostViews {
                         inspections.recentRestarts(host),
                         facts.token(),
                         facts.returned(),
-                        facts.files()));
+                        facts.files(),
+                        Optional.empty()));
     }
 
     private List<String> drift(HostSpec host, DataOwner identity, HostFacts facts) {
@@ -128,6 +129,10 @@ final class HostViews {
         if (!begun && failure.cause() != MemberFailure.Cause.REFUSED) {
             return Optional.empty();
         }
+        return exitCause(failure);
+    }
+
+    public static Optional<ExitCause> exitCause(MemberFailure failure) {
         return switch (failure.cause()) {
             case NONE -> Optional.empty();
             case ROLLED_BACK -> Optional.of(new ExitCause(true, false, text(failure)));

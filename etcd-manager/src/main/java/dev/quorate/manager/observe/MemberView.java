@@ -80,6 +80,47 @@ public record MemberView(
         return at.data() == Data.PRESENT ? State.CRASHED : State.UNSTARTED;
     }
 
+    /// Returns this member of an adopted cluster together with its node.
+    MemberView onNode(HostView node) {
+        return new MemberView(
+                member,
+                Optional.of(node),
+                stateOnNode(node),
+                external.map(at -> new EndpointView(at.url(), node.probe())));
+    }
+
+    private State stateOnNode(HostView at) {
+        Optional<State> responding = at.answered().map(status -> answering(member, status));
+        if (!at.reachable()
+                || at.data() == Data.UNREADABLE
+                || !at.diagnostics().otherVolume().isEmpty()) {
+            return responding.orElse(State.UNKNOWN);
+        }
+        if (member.name().isEmpty() && !at.hasLogOf(member.id())) {
+            return State.UNSTARTED;
+        }
+        NodeView.Contents contents = at.requireNode().contents();
+        if (at.data() != Data.PRESENT || contents.emptied()) {
+            return State.LOST;
+        }
+        if (responding.isPresent()) {
+            // The node is inspected after the probe, and etcd may have stopped in between.
+            return at.running() ? responding.get() : State.UNKNOWN;
+        }
+        if (at.exitCause().map(HostView.ExitCause::corrupt).orElse(false)) {
+            return State.CORRUPT;
+        }
+        if (!at.hasLogOf(member.id()) || contents.separate().isPresent()) {
+            return State.UNKNOWN;
+        }
+        return at.running() ? State.UNRESPONSIVE : State.CRASHED;
+    }
+
+    /// Returns whether this is a learner that has never published its name.
+    public boolean isUnstartedLearner() {
+        return member.learner() && member.name().isEmpty();
+    }
+
     static State answering(Member member, Answered status) {
         if (member.learner()) {
             return State.LEARNING;
@@ -163,7 +204,7 @@ public record MemberView(
     /// Returns the URL for clients, or empty for a member without a host that has never started. A
     /// loopback address is the last choice, because clients run on other machines.
     public Optional<String> clientUrl() {
-        if (host.isPresent()) {
+        if (host.isPresent() && host.get().node().isEmpty()) {
             return Optional.of(host.get().spec().clientUrl());
         }
         return Stream.concat(

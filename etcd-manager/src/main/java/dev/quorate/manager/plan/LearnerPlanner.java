@@ -39,7 +39,7 @@ record LearnerPlanner(PlanContext context) {
     }
 
     private Decision plan(MemberView learner) {
-        if (context.operation().intent() instanceof Remove(var target)
+        if (context.operation().intent() instanceof Remove(var target, var _)
                 && target.equals(learner.member().id())) {
             return remove(learner, "requested by the operator");
         }
@@ -163,7 +163,7 @@ record LearnerPlanner(PlanContext context) {
     /// Reports a learner that the journal does not explain. etcd's membership calls have no fencing
     /// token, so a delayed call can arrive after another manager has finished. Such a learner is
     /// never promoted automatically.
-    private Decision unexpected(MemberView learner) {
+    Refuse unexpected(MemberView learner) {
         return new Refuse(
                 ErrorCode.STRAY_LEARNER,
                 "learner %s (%s) was not added by this Quorate instance"
@@ -241,7 +241,7 @@ record LearnerPlanner(PlanContext context) {
                 : decision;
     }
 
-    private Decision promote(MemberView learner) {
+    Decision promote(MemberView learner) {
         if (!learner.caughtUp(context.view().appliedIndexMax())) {
             return await(learner);
         }
@@ -296,7 +296,7 @@ record LearnerPlanner(PlanContext context) {
 
     /// Removes the learner, unless an operator asked to promote it. That operator decides whether
     /// to remove it.
-    private Decision remove(MemberView learner, String reason) {
+    Decision remove(MemberView learner, String reason) {
         if (promotionRequested(learner)) {
             var id = learner.member().id();
             var name = context.spec().name();

@@ -16,6 +16,7 @@ import dev.quorate.manager.plan.model.RollbackDetector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Replaces lost members automatically: after a grace period, within a daily limit, and one at a
 /// time.
@@ -58,7 +59,17 @@ record MemberReplacementPolicy(PlanContext context) {
     }
 
     private Decision replace(MemberView lost, Kind kind) {
-        var rules = context.managed().replacement();
+        return whenDue(
+                lost,
+                kind,
+                reason -> new MembershipPlanner(context).replacing(lost, Optional.empty(), reason));
+    }
+
+    /// Applies the grace period and the limits.
+    ///
+    /// @param replacement decides the next step, given the reason
+    Decision whenDue(MemberView lost, Kind kind, Function<String, Decision> replacement) {
+        var rules = context.spec().replacement();
         var lasting = context.history().remediation().durationOf(lost.member().id(), kind);
         var grace =
                 switch (kind) {
@@ -93,12 +104,9 @@ record MemberReplacementPolicy(PlanContext context) {
                 .or(this::tooManyJoins)
                 .<Decision>map(refuse -> refuse)
                 .orElseGet(() ->
-                        new MembershipPlanner(context)
-                                .replacing(
-                                        lost,
-                                        Optional.empty(),
-                                        "%s and the grace period of %s has expired"
-                                                .formatted(describe(lost), Text.duration(grace))));
+                        replacement.apply(
+                                "%s and the grace period of %s has expired"
+                                        .formatted(describe(lost), Text.duration(grace))));
     }
 
     private static String describe(MemberView lost) {
@@ -124,8 +132,8 @@ record MemberReplacementPolicy(PlanContext context) {
         var spent =
                 RemediationState.countWithin(
                         context.history().remediation().replacements(), DAY, context.now());
-        if (spent < context.managed().replacement().maxPerDay()
-                || context.view().voters().size() > context.managed().members()) {
+        if (spent < context.spec().replacement().maxPerDay()
+                || context.view().voters().size() > context.desiredVoters()) {
             return Optional.empty();
         }
         return Optional.of(
@@ -135,7 +143,7 @@ record MemberReplacementPolicy(PlanContext context) {
                         "%s replaced in the last 24h and replacement.maxPerDay is %d"
                                 .formatted(
                                         Text.count(spent, "member was", "members were"),
-                                        context.managed().replacement().maxPerDay())));
+                                        context.spec().replacement().maxPerDay())));
     }
 
     /// Refuses to replace an unreachable host while others are failing too, because Quorate itself

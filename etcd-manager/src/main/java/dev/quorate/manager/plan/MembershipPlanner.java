@@ -6,6 +6,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.MemberView.State;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -209,7 +210,7 @@ record MembershipPlanner(PlanContext context) {
             return Optional.empty();
         }
         var unhealthy = context.unhealthyVoters();
-        if (!unhealthy.isEmpty() && !admitsAddition()) {
+        if (!unhealthy.isEmpty() && !admitsAddition(context.view().quorum())) {
             return Optional.of(
                     context.waitFor(
                             "waiting for %s to become healthy before adding a member"
@@ -248,20 +249,21 @@ record MembershipPlanner(PlanContext context) {
     /// Checks the running versions too, because they differ from the spec during an upgrade.
     private boolean addsLearnerWithAVoterDown() {
         return Stream.concat(
-                        Stream.of(context.managed().version()),
-                        context.view().hosts().stream().flatMap(host -> host.version().stream()))
+                        context.spec().desiredVersion().stream(),
+                        context.view().answers().stream()
+                                .flatMap(status -> EtcdVersion.reported(status.version()).stream()))
                 .allMatch(EtcdVersion::addsLearnerWithAVoterDown);
     }
 
-    private boolean admitsAddition() {
-        var quorum = context.view().quorum();
+    /// Returns whether etcd adds a learner although a voter is down.
+    boolean admitsAddition(Quorum quorum) {
         return quorum.voters() >= 4
                 && quorum.healthy() >= (quorum.voters() + 1) / 2 + 1
                 && addsLearnerWithAVoterDown();
     }
 
     /// Adds a learner, unless too many have already failed on this host during the operation.
-    private Decision add(HostView host, String reason) {
+    Decision add(HostView host, String reason) {
         if (context.operation().joins().getOrDefault(host.name(), 0) >= JOINS_MAX) {
             return new Refuse(
                     ErrorCode.JOIN_FAILED,
@@ -271,7 +273,10 @@ record MembershipPlanner(PlanContext context) {
         }
         return context.guard()
                 .check(
-                        new AddLearner(host.name(), context.nextName(), host.spec().peerUrl()),
+                        new AddLearner(
+                                host.name(),
+                                host.node().map(NodeView::member).orElseGet(context::nextName),
+                                host.peerUrl()),
                         reason);
     }
 

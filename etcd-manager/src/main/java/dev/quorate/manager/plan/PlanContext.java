@@ -52,10 +52,24 @@ record PlanContext(
     /// The slowest expected transfer rate to a learner, in bytes per second.
     private static final long TRANSFER_FLOOR = 5_000_000;
 
-    /// Returns the spec for every intent but defragmentation, which also applies to external
-    /// clusters.
+    /// @throws dev.quorate.OperatorException if the cluster is adopted
     ManagedSpec managed() {
         return spec.requireManaged();
+    }
+
+    /// Returns the number of voters that the cluster should have. For an adopted cluster, the owner
+    /// has decided that.
+    int desiredVoters() {
+        return spec.desiredMembers()
+                .orElse(view.voters().isEmpty() ? view.hosts().size() : view.voters().size());
+    }
+
+    /// Refuses at once before the first step. Later, the obstacle gets time to pass, because the
+    /// cluster is already weakened.
+    Decision refuseOrWait(Refuse obstacle) {
+        return operation.done().isEmpty()
+                ? obstacle
+                : waitFor("waiting: " + obstacle.problem(), TIMEOUT, obstacle);
     }
 
     QuorumGuard guard() {
@@ -164,8 +178,7 @@ record PlanContext(
                                 .map(member.id()::equals)
                                 .orElse(
                                         member.name().equals(identity.get().member())
-                                                || member.peerUrls()
-                                                        .contains(host.spec().peerUrl())));
+                                                || member.peerUrls().contains(host.peerUrl())));
     }
 
     /// Starts a member from its existing data, unless it is crash-looping.
@@ -217,7 +230,7 @@ record PlanContext(
                         "member",
                         "update",
                         host.identity().flatMap(DataOwner::id).map(MemberId::toString).orElse("ID"),
-                        "--peer-urls=" + host.spec().peerUrl())
+                        "--peer-urls=" + host.peerUrl())
                 .comment("if the member belongs on host " + host.name());
     }
 
@@ -276,9 +289,7 @@ record PlanContext(
     }
 
     Optional<MemberView> memberAt(HostView host) {
-        return view.members().stream()
-                .filter(seen -> seen.member().peerUrls().contains(host.spec().peerUrl()))
-                .findFirst();
+        return view.memberAt(host.peerUrl());
     }
 
     long votersIn(String zone) {
@@ -368,6 +379,12 @@ record PlanContext(
     /// Returns the result for a cluster whose voters are all healthy.
     Decision allHealthy() {
         return new Decision.Converged("%1$d/%1$d members healthy".formatted(view.voters().size()));
+    }
+
+    /// Counts the healthy voters, for a result.
+    String healthyVoters() {
+        return "%d/%d members healthy"
+                .formatted(view.provenQuorum().healthy(), view.voters().size());
     }
 
     /// Returns whether every host is this machine, so that Quorate can add more hosts itself.

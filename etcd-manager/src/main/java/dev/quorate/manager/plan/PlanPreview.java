@@ -15,6 +15,7 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.AddLearner;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.RejoinProgress;
 import dev.quorate.manager.plan.model.RolloutTurn;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.ClusterVersion;
@@ -119,13 +120,18 @@ public record PlanPreview(List<Proceed> steps, Decision end) {
     }
 
     private static ClusterHistory withDone(ClusterHistory history, PlanStep step) {
+        RejoinProgress rejoin =
+                history.remediation()
+                        .rejoin()
+                        .afterIntent(history.open().orElseThrow().intent(), step)
+                        .afterSuccess(step);
         return new ClusterHistory(
                 history.open().map(open -> open.withDone(List.of(step))),
                 history.joins(),
                 history.appliedIndexes(),
                 history.namesUsed(),
                 history.incarnation(),
-                history.remediation());
+                history.remediation().with(rejoin));
     }
 
     private static ClusterHistory historyAfter(

@@ -22,6 +22,7 @@ import dev.quorate.manager.plan.model.Intent.Start;
 import dev.quorate.manager.plan.model.Intent.Stop;
 import dev.quorate.manager.plan.model.PlanResult;
 import dev.quorate.manager.plan.model.RollbackDetector;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 
 import java.time.Instant;
@@ -46,6 +47,11 @@ public final class Planner {
             ClusterSpec spec, ClusterView view, ClusterHistory history, Instant now) {
         if (history.open().isEmpty()) {
             return PlanResult.only(new Converged("no operation is in progress"));
+        }
+        if (!spec.can(Capability.PROVISION)) {
+            return new AdoptedPlanner(
+                            new PlanContext(spec, view, history, history.open().get(), now))
+                    .plan();
         }
         if (view.hosts().stream().anyMatch(HostView::fromLaterRestore)) {
             return PlanResult.only(

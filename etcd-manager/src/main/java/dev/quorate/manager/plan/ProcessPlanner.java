@@ -40,11 +40,12 @@ record ProcessPlanner(PlanContext context) {
                         .filter(HostView::running)
                         .filter(host -> host.identity().map(DataOwner::ours).orElse(false))
                         .count();
-        var need = context.managed().members() / 2 + 1;
-        if (running < need) {
+        var need = context.desiredVoters() / 2 + 1;
+        // The spec of an adopted cluster need not list every node.
+        if (running < need && (!view.adopted() || view.hosts().size() >= context.desiredVoters())) {
             return new Converged(
                     "%d/%d members running; quorum needs %d more"
-                            .formatted(running, context.managed().members(), need - running));
+                            .formatted(running, context.desiredVoters(), need - running));
         }
         var waiting =
                 requestedMembers.stream()
@@ -62,7 +63,7 @@ record ProcessPlanner(PlanContext context) {
 
     Decision stop(List<String> hosts, boolean accepted) {
         for (var host : chosen(hosts)) {
-            if (host.running()) {
+            if (host.mayRun()) {
                 return stopMember(host, accepted, "requested by the operator");
             }
         }
@@ -269,7 +270,7 @@ record ProcessPlanner(PlanContext context) {
         return hosts.stream()
                 .map(context.view()::host)
                 .flatMap(Optional::stream)
-                .filter(host -> !context.abandoned(host))
+                .filter(host -> host.node().isPresent() || !context.abandoned(host))
                 .toList();
     }
 }

@@ -38,7 +38,61 @@ import java.util.stream.Stream;
 ///
 /// @param cluster the cluster name, for remedies
 record QuorumGuard(String cluster, ClusterView view) {
+    /// On an adopted cluster, returns the stop of a member in place of its removal, until it is
+    /// blocked. The owner restarts etcd with fixed flags, and after a removal nothing keeps an
+    /// emptied node from serving a cluster of its own.
     Decision check(PlanStep step, String reason) {
+        Decision decision = checkQuorum(step, reason);
+        if (view.adopted() && decision instanceof Proceed && step instanceof RemoveMember removal) {
+            return stopBefore(removal, reason).orElse(decision);
+        }
+        return decision;
+    }
+
+    private Optional<Decision> stopBefore(RemoveMember removal, String reason) {
+        MemberView member = view.member(removal.id()).orElseThrow();
+        if (member.isUnstartedLearner()) {
+            return Optional.empty();
+        }
+        Optional<HostView> host = member.host().filter(HostView::reachable);
+        if (host.isEmpty()) {
+            return Optional.of(
+                    new Refuse(
+                            ErrorCode.UNSAFE,
+                            "cannot %s: etcd cannot be stopped on its node"
+                                    .formatted(removal.summary()),
+                            statusCommand()));
+        }
+        if (!host.get().mayRun()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                checkQuorum(
+                        new StopMember(host.get().name(), PlanContext.memberOf(host.get())),
+                        reason));
+    }
+
+    /// Adds what a stop does to a node of an adopted cluster.
+    private String withSideEffects(PlanStep step, String reason) {
+        if (!view.adopted() || !(step instanceof StopMember stop)) {
+            return reason;
+        }
+        boolean staticPod =
+                view.host(stop.host())
+                        .orElseThrow()
+                        .requireNode()
+                        .setup()
+                        .orElseThrow()
+                        .staticPod();
+        return reason
+                + (staticPod
+                        ? "; this restarts the kubelet, and moves etcd's manifest to"
+                                + " .quorate-stopped until Quorate starts etcd"
+                        : "; a drop-in blocks the unit until Quorate starts it");
+    }
+
+    /// Like [#check], but leaves the stop before a removal to the operator.
+    Decision checkQuorum(PlanStep step, String reason) {
         var before = view.quorum();
         var after = after(step);
         var needsQuorum =
@@ -71,7 +125,7 @@ record QuorumGuard(String cluster, ClusterView view) {
             return new Refuse(
                     ErrorCode.QUORUM_MARGIN,
                     "cannot %s: %s".formatted(step.summary(), risk(before, after)),
-                    before.held() && after.voters() == 0
+                    !view.adopted() && before.held() && after.voters() == 0
                             ? Subcommand.CLUSTER_SCALE
                                     .on(cluster)
                                     .with("3")
@@ -89,7 +143,7 @@ record QuorumGuard(String cluster, ClusterView view) {
                             .formatted(step.summary()),
                     statusCommand());
         }
-        return new Proceed(step, reason, before, after);
+        return new Proceed(step, withSideEffects(step, reason), before, after);
     }
 
     private static String risk(Quorum before, Quorum after) {
@@ -107,7 +161,7 @@ record QuorumGuard(String cluster, ClusterView view) {
 
     /// Allows a step without checks, for an explicit override or for destroying a cluster.
     Decision allow(PlanStep step, String reason) {
-        return new Proceed(step, reason, view.quorum(), after(step));
+        return new Proceed(step, withSideEffects(step, reason), view.quorum(), after(step));
     }
 
     private boolean confirmed() {
@@ -121,9 +175,11 @@ record QuorumGuard(String cluster, ClusterView view) {
             case PromoteLearner promote ->
                     new Quorum(now.voters() + 1, now.healthy() + (answers(promote.id()) ? 1 : 0));
             case PlanStep.Defragment _ -> new Quorum(now.voters(), now.healthy() - 1);
-            case PlanStep.Compact _, PlanStep.DisarmAlarm _ -> now;
+            case PlanStep.Compact _, PlanStep.DisarmAlarm _, PlanStep.CompareData _ -> now;
             case StopMember stop ->
-                    new Quorum(now.voters(), now.healthy() - (healthyVoterOn(stop.host()) ? 1 : 0));
+                    new Quorum(
+                            now.voters(),
+                            view.provenQuorum().healthy() - (healthyVoterOn(stop.host()) ? 1 : 0));
             case PrepareHost _,
                     PrepareHostForRestore _,
                     InstallRestoredData _,
@@ -143,7 +199,8 @@ record QuorumGuard(String cluster, ClusterView view) {
         if (target.isEmpty()) {
             return now;
         }
-        return new Quorum(now.voters() - 1, now.healthy() - (target.get().healthy() ? 1 : 0));
+        return new Quorum(
+                now.voters() - 1, view.provenQuorum().healthy() - (target.get().healthy() ? 1 : 0));
     }
 
     private boolean answers(MemberId id) {

@@ -38,7 +38,7 @@ record QuorumLossDiagnosis(PlanContext context) {
     }
 
     private Remedy recoverQuorum() {
-        var spec = context.managed();
+        var spec = context.spec();
         return RestoreSuggestion.rendererFor(spec)
                 .render(Subcommand.DR_RECOVER_QUORUM.on(spec.name()));
     }
@@ -101,7 +101,7 @@ record QuorumLossDiagnosis(PlanContext context) {
 
     /// Explains that too few members can be alive to form a quorum.
     private Refuse lost() {
-        var spec = context.managed();
+        var spec = context.spec();
         var running = context.view().hosts().stream().filter(HostView::running).count();
         var gone =
                 context.view().hosts().stream()
@@ -122,7 +122,7 @@ record QuorumLossDiagnosis(PlanContext context) {
                 ErrorCode.QUORUM_LOST,
                 "quorum lost: %2$d/%1$d members running%3$s%4$s"
                         .formatted(
-                                spec.members(),
+                                context.desiredVoters(),
                                 running,
                                 gone.isEmpty()
                                         ? ""

@@ -255,7 +255,7 @@ record ReconcilePlanner(PlanContext context) {
         return left < known.size() - left;
     }
 
-    private Optional<Decision> moveLeader() {
+    Optional<Decision> moveLeader() {
         if (!(context.operation().intent() instanceof MoveLeader wanted)) {
             return Optional.empty();
         }

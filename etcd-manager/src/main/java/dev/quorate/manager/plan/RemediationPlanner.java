@@ -38,7 +38,7 @@ record RemediationPlanner(PlanContext context, int specMembers) {
     PlanResult decide() {
         var pause = context.history().remediation().suspensions().pause();
         if (pause.isPresent()) {
-            return PlanResult.clearingOthers(paused(pause.get()));
+            return PlanResult.clearingOthers(paused(context.spec().name(), pause.get()));
         }
         var restarts = new RestartPolicy(context);
         var start = restarts.next().or(new Fencing(context)::next);
@@ -94,11 +94,11 @@ record RemediationPlanner(PlanContext context, int specMembers) {
         return step instanceof PlanStep.MoveLeader ? "transfer leadership" : step.summary();
     }
 
-    private Decision paused(Pause pause) {
+    static Decision paused(String cluster, Pause pause) {
         return new Refuse(
                 ErrorCode.PAUSED,
                 "automatic repair was paused by %s: %s".formatted(pause.user(), pause.reason()),
-                Subcommand.CLUSTER_RESUME.on(context.spec().name()));
+                Subcommand.CLUSTER_RESUME.on(cluster));
     }
 
     /// Explains a missing quorum, which may be caused only by stopped or crash-looping members.

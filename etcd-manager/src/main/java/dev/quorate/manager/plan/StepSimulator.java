@@ -9,6 +9,7 @@ import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
@@ -117,7 +118,7 @@ public final class StepSimulator {
                                     member.id().equals(remove.id())
                                             ? Optional.empty()
                                             : Optional.of(member));
-            case PlanStep.Compact _ -> view;
+            case PlanStep.Compact _, PlanStep.CompareData _ -> view;
             // The new size is unknown, so the preview assumes that it is within the quota.
             case PlanStep.Defragment defragment ->
                     onAllAnswers(
@@ -150,8 +151,10 @@ public final class StepSimulator {
                         .map(seen -> seen.member().id())
                         .or(() -> list.get().voters().stream().map(Member::id).findFirst());
         var hosts =
-                view.hosts().stream().map(host -> answering(host, named, leader, index)).toList();
-        return new ClusterView(view.at(), Optional.of(named), hosts);
+                view.hosts().stream()
+                        .map(host -> keepingNode(host, answering(host, named, leader, index)))
+                        .toList();
+        return view.with(Optional.of(named), hosts);
     }
 
     /// Fills in the names that running members publish at startup.
@@ -167,7 +170,7 @@ public final class StepSimulator {
         var name =
                 view.hosts().stream()
                         .filter(HostView::running)
-                        .filter(host -> member.peerUrls().contains(host.spec().peerUrl()))
+                        .filter(host -> member.peerUrls().contains(host.peerUrl()))
                         .flatMap(host -> host.identity().stream())
                         .map(DataOwner::member)
                         .findFirst();
@@ -191,7 +194,7 @@ public final class StepSimulator {
                                         .flatMap(DataOwner::id)
                                         .orElse(new MemberId(PROJECTED_CLUSTER + members.size())),
                                 host.identity().get().member(),
-                                List.of(host.spec().peerUrl()),
+                                List.of(host.peerUrl()),
                                 List.of(host.spec().clientUrl()),
                                 false));
             }
@@ -205,7 +208,7 @@ public final class StepSimulator {
             HostView host, Membership list, Optional<MemberId> leader, long index) {
         var member =
                 list.members().stream()
-                        .filter(candidate -> candidate.peerUrls().contains(host.spec().peerUrl()))
+                        .filter(candidate -> candidate.peerUrls().contains(host.peerUrl()))
                         .findFirst();
         if (member.isEmpty() || !host.running() || host.data() != Data.PRESENT) {
             return host;
@@ -285,8 +288,7 @@ public final class StepSimulator {
     }
 
     private static ClusterView withList(ClusterView view, Membership list, List<Member> members) {
-        return new ClusterView(
-                view.at(),
+        return view.with(
                 Optional.of(
                         new Membership(
                                 list.clusterId(), list.raftTerm(), list.confirmed(), members)),
@@ -312,12 +314,27 @@ public final class StepSimulator {
 
     private static ClusterView onHost(
             ClusterView view, String hostName, UnaryOperator<HostView> change) {
-        return new ClusterView(
-                view.at(),
+        return view.with(
                 view.membership(),
                 view.hosts().stream()
-                        .map(host -> host.name().equals(hostName) ? change.apply(host) : host)
+                        .map(host ->
+                                host.name().equals(hostName)
+                                        ? keepingNode(host, change.apply(host))
+                                        : host)
                         .toList());
+    }
+
+    /// Quorate stops etcd on a node only by blocking it.
+    private static HostView keepingNode(HostView before, HostView after) {
+        if (before.node().isEmpty() || after.node().isPresent()) {
+            return after;
+        }
+        return after.withNode(
+                before.requireNode()
+                        .after(
+                                after.running()
+                                        ? NodeView.Activity.RUNNING
+                                        : NodeView.Activity.BLOCKED));
     }
 
     private static Answered withDatabase(Answered status, long size, List<String> errors) {
@@ -341,37 +358,34 @@ public final class StepSimulator {
     }
 
     private static ClusterView onAllAnswers(ClusterView view, UnaryOperator<Answered> change) {
-        if (!view.endpoints().isEmpty()) {
-            UnaryOperator<EndpointView> onEndpoint =
-                    at ->
-                            at.answered()
-                                    .map(status -> new EndpointView(at.url(), change.apply(status)))
-                                    .orElse(at);
-            var members =
-                    view.members().stream()
-                            .map(seen ->
-                                    new MemberView(
-                                            seen.member(),
-                                            seen.host(),
-                                            seen.state(),
-                                            seen.external().map(onEndpoint)))
-                            .toList();
-            return new ClusterView(
-                    view.at(),
-                    view.membership(),
-                    view.hosts(),
-                    members,
-                    view.endpoints().stream().map(onEndpoint).toList());
-        }
-        return new ClusterView(
-                view.at(),
-                view.membership(),
+        UnaryOperator<EndpointView> onEndpoint =
+                at ->
+                        at.answered()
+                                .map(status -> new EndpointView(at.url(), change.apply(status)))
+                                .orElse(at);
+        List<MemberView> members =
+                view.members().stream()
+                        .map(seen ->
+                                new MemberView(
+                                        seen.member(),
+                                        Optional.empty(),
+                                        seen.state(),
+                                        seen.external().map(onEndpoint)))
+                        .toList();
+        List<HostView> hosts =
                 view.hosts().stream()
                         .map(host ->
                                 host.answered()
                                         .map(status -> withAnswer(host, change.apply(status)))
                                         .orElse(host))
-                        .toList());
+                        .toList();
+        return new ClusterView(
+                        view.at(),
+                        view.membership(),
+                        List.of(),
+                        members,
+                        view.endpoints().stream().map(onEndpoint).toList())
+                .with(view.membership(), hosts);
     }
 
     private static Answered promoted(Answered status) {

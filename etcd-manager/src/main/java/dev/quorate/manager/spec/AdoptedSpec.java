@@ -3,9 +3,25 @@ package dev.quorate.manager.spec;
 import java.util.List;
 import java.util.Set;
 
-/// The spec of an external cluster, which Quorate monitors and backs up but does not manage.
-public record AdoptedSpec(String name, ExternalSpec access, Policies policies)
+/// The spec of an external cluster, whose owner chooses its size, its settings and its
+/// certificates.
+public record AdoptedSpec(
+        String name, ExternalSpec access, Policies policies, ReplacementSettings replacement)
         implements ClusterSpec {
+    /// Returns the spec of an adopted cluster with other connection settings.
+    public static AdoptedSpec withAccess(ClusterSpec spec, ExternalSpec access) {
+        return new AdoptedSpec(spec.name(), access, spec.policies(), spec.replacement());
+    }
+
+    /// Returns the spec of an adopted cluster with automatic repair on or off.
+    public static AdoptedSpec withRepair(ClusterSpec spec, boolean automatic) {
+        return new AdoptedSpec(
+                spec.name(),
+                spec.requireExternal(),
+                spec.policies(),
+                spec.replacement().withAutomatic(automatic));
+    }
+
     @Override
     public List<HostSpec> hosts() {
         return List.of();
@@ -13,7 +29,7 @@ public record AdoptedSpec(String name, ExternalSpec access, Policies policies)
 
     @Override
     public AdoptedSpec withBackup(BackupSettings wanted) {
-        return new AdoptedSpec(name, access, policies.withBackup(wanted));
+        return new AdoptedSpec(name, access, policies.withBackup(wanted), replacement);
     }
 
     @Override
@@ -29,7 +45,14 @@ public record AdoptedSpec(String name, ExternalSpec access, Policies policies)
     @Override
     public Set<Capability> capabilities() {
         if (access.restoresOnHosts()) {
-            return Set.of(Capability.REPLACE_DATA, Capability.RECOVER_QUORUM);
+            return Set.of(
+                    Capability.CHANGE_MEMBER_LIST,
+                    Capability.CHANGE_MEMBERS,
+                    Capability.REPLACE_DATA,
+                    Capability.RECOVER_QUORUM);
+        }
+        if (!access.installation().managesMembers()) {
+            return Set.of(Capability.CHANGE_MEMBER_LIST);
         }
         // Kubernetes restarts the pods of a StatefulSet, and the runbook has its quorum recovery.
         return access.statefulSet().isPresent() ? Set.of(Capability.REPLACE_DATA) : Set.of();

@@ -3,7 +3,9 @@ package dev.quorate.manager.spec;
 /// Something that Quorate may do with a cluster. [ClusterSpec#capabilities] derives the set from
 /// the kind of cluster. Other code asks for the capability that it needs, and never for the kind.
 public enum Capability {
-    /// Start, stop, add, remove and replace single members, by command or automatically.
+    /// Promote a learner and remove a member, through etcd's API.
+    CHANGE_MEMBER_LIST,
+    /// Start, stop, add and replace single members, by command or automatically.
     CHANGE_MEMBERS,
     /// Choose the hosts, the size, the etcd binaries and the flags, and destroy the cluster.
     PROVISION,

@@ -18,6 +18,8 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
 
     Policies policies();
 
+    ReplacementSettings replacement();
+
     /// Returns the hosts on which Quorate places members. An external cluster has none.
     List<HostSpec> hosts();
 
@@ -36,6 +38,13 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
 
     default boolean can(Capability wanted) {
         return capabilities().contains(wanted);
+    }
+
+    /// Returns whether the daemon repairs members. It restarts those of a managed cluster in any
+    /// case.
+    default boolean repairsAutomatically() {
+        return can(Capability.PROVISION)
+                || (can(Capability.CHANGE_MEMBERS) && replacement().automatic());
     }
 
     /// Returns `managed` or `external`, for output.
@@ -136,7 +145,15 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     /// @param hostLost the grace period for an unreachable host
     /// @param maxPerDay the maximum number of replacements in 24 hours
     record ReplacementSettings(
-            boolean automatic, Duration dataLost, Duration hostLost, int maxPerDay) {}
+            boolean automatic, Duration dataLost, Duration hostLost, int maxPerDay) {
+        /// The defaults of an adopted cluster.
+        public static final ReplacementSettings OFF =
+                new ReplacementSettings(false, Duration.ofSeconds(10), Duration.ofHours(1), 2);
+
+        public ReplacementSettings withAutomatic(boolean wanted) {
+            return new ReplacementSettings(wanted, dataLost, hostLost, maxPerDay);
+        }
+    }
 
     /// @param store the backup store; empty for `store` in the state directory
     /// @param secondary the store in which the daemon keeps a copy, if any

@@ -193,6 +193,11 @@ public record ExternalSpec(
             return this == KUBESPRAY || this == DEBIAN || this == SYSTEMD;
         }
 
+        /// Returns whether the installation adds and removes members by itself.
+        public boolean managesMembers() {
+            return this == K3S || this == RKE2 || this == STATEFULSET;
+        }
+
         /// Returns the name used in specs and output.
         public String label() {
             return name().toLowerCase(Locale.ROOT);
@@ -227,6 +232,32 @@ public record ExternalSpec(
                         .on(cluster)
                         .comment("how to repair or restore it")
                         .then(Subcommand.CLUSTER_FORGET.on(cluster).comment("stop backing it up")));
+    }
+
+    /// Returns the refusal of a command that needs a capability which this cluster does not have.
+    public OperatorException lacks(Capability wanted, String cluster) {
+        if (wanted != Capability.CHANGE_MEMBERS || installation.managesMembers()) {
+            return notManaged(cluster);
+        }
+        return ErrorCode.NOT_APPLICABLE.error(
+                "cluster \"%s\" is adopted, and its spec has no kubeadm or systemd hosts on which Quorate could change the members"
+                        .formatted(cluster),
+                addHosts(cluster));
+    }
+
+    /// Returns the refusal of a change to a member whose node is not in the spec.
+    public static OperatorException noHostFor(String cluster, String member) {
+        return ErrorCode.NOT_APPLICABLE.error(
+                "the spec of cluster \"%s\" has no host for %s".formatted(cluster, member),
+                addHosts(cluster));
+    }
+
+    private static Remedy addHosts(String cluster) {
+        return Subcommand.CLUSTER_ADOPT
+                .on(cluster)
+                .with("--ssh", "USER@HOST,...")
+                .comment("adds nodes that have etcd's unit or manifest")
+                .or(Subcommand.DR_RUNBOOK.on(cluster).comment("shows the manual procedure"));
     }
 
     /// Returns whether the endpoints use TLS.

@@ -182,7 +182,7 @@ class DataDiagnosisTest {
                     return finding;
                 };
         return new DataDiagnosis(
-                new LocalHost(directory, InstantSource.system()),
+                new DataDiagnosis.OnHosts(new LocalHost(directory, InstantSource.system())),
                 reader,
                 new StoredClusterState(directory.resolve("prod")),
                 fanOut,
@@ -208,7 +208,8 @@ class DataDiagnosisTest {
                         0,
                         Optional.empty(),
                         List.of(),
-                        DataFiles.list(directory.resolve("data/member")));
+                        DataFiles.list(directory.resolve("data/member")),
+                        Optional.empty());
         var seen =
                 new HostView(
                         host,

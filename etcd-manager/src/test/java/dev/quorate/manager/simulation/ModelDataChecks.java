@@ -23,7 +23,8 @@ final class ModelDataChecks implements DataDiagnosis.Results {
                     }
                     return Optional.empty();
                 };
-        return new DataDiagnosis(hosts, reader, this, program, world::now);
+        return new DataDiagnosis(
+                new DataDiagnosis.OnHosts(hosts), reader, this, program, world::now);
     }
 
     @Override

@@ -39,6 +39,12 @@ public interface EtcdNode {
 
     Member member();
 
+    /// Returns the client URLs that the member advertises.
+    List<String> clientUrls();
+
+    /// Returns the path of the peer certificate on the node, if the settings name one.
+    Optional<String> peerCertificate();
+
     /// Returns the argument that identifies etcd to the installation's script.
     String etcd();
 

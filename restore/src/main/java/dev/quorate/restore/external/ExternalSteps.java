@@ -165,6 +165,11 @@ public final class ExternalSteps {
         var all = cluster.state().journal();
         var begun = cluster.record().inPlace().orElseThrow().at();
         for (var open : all.operations()) {
+            if (open.planned() && !open.closed()) {
+                // An interrupted repair must not be resumed on the restored members.
+                all.resume(open, lock.epoch(), options.user())
+                        .supersede(options.command(), clock.instant());
+            }
             if (open.kind().equals(KIND) && !open.closed()) {
                 var writer = all.resume(open, lock.epoch(), options.user());
                 if (!open.openedAt().isBefore(begun)) {

@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.certs.Tls;
@@ -41,6 +42,12 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     /// The directory that has the manifests while their pods are stopped.
     public static final String STOPPED = MANIFESTS + "/.quorate-stopped";
 
+    /// Prints the command with which a control plane node joins.
+    public static final String PRINT_JOIN_COMMAND =
+            "sh -c 'kubeadm token create --print-join-command --certificate-key $(kubeadm init"
+                    + " phase upload-certs --upload-certs | tail -n 1)'";
+
+    private static final String RUNNING_ETCD = MANIFESTS + "/etcd.yaml";
     static final String KUBELET_CONFIG = "/etc/kubernetes/kubelet.conf";
     static final String STOPPED_ETCD = STOPPED + "/etcd.yaml";
 
@@ -54,7 +61,38 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     public static KubeadmNode read(
             Cluster cluster, HostSpec host, Optional<ControlPlaneRebuild> rebuild)
             throws IOException, InterruptedException {
-        var shell = cluster.node(host);
+        ExternalNode shell = cluster.node(host);
+        return ofManifests(
+                shell, cluster.spec().requireExternal().caFile(), manifestsOn(shell), rebuild);
+    }
+
+    /// Reads a node in order to change only its member. If the owner has written etcd's manifest
+    /// again while it was stopped, that one counts.
+    public static KubeadmNode readMember(ExternalNode shell, Optional<Path> caFile)
+            throws IOException, InterruptedException {
+        HostSpec host = shell.host();
+        Map<String, String> files = manifestsOn(shell);
+        if (files.containsKey(RUNNING_ETCD)) {
+            files.remove(STOPPED_ETCD);
+        } else if (!files.containsKey(STOPPED_ETCD)) {
+            Remedy putBack =
+                    ExternalNode.on(host, "install -D -m 600 FILE " + STOPPED_ETCD)
+                            .comment(
+                                    "on node %s, if you have moved the manifest to FILE; etcd stays stopped"
+                                            .formatted(host.name()));
+            Remedy join =
+                    Remedy.shell("sudo " + PRINT_JOIN_COMMAND)
+                            .comment(
+                                    "on a healthy node, if this one is new or was reset; first"
+                                            + " remove its old member");
+            throw ErrorCode.NODE_EMPTY.error(
+                    "node %s has no %s".formatted(host.name(), RUNNING_ETCD), putBack.or(join));
+        }
+        return ofManifests(shell, caFile, files, Optional.empty());
+    }
+
+    private static Map<String, String> manifestsOn(ExternalNode shell)
+            throws IOException, InterruptedException {
         var files = new TreeMap<String, String>();
         for (var line :
                 shell.call("inspect the control plane", "list_manifests").lines().toList()) {
@@ -63,6 +101,16 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
                     ExternalNode.decoded(fields[0]),
                     fields.length > 1 ? ExternalNode.decoded(fields[1]) : "");
         }
+        return files;
+    }
+
+    private static KubeadmNode ofManifests(
+            ExternalNode shell,
+            Optional<Path> caFile,
+            Map<String, String> files,
+            Optional<ControlPlaneRebuild> rebuild)
+            throws IOException, InterruptedException {
+        HostSpec host = shell.host();
         var empty =
                 !files.containsKey(STOPPED_ETCD)
                         && files.keySet().stream().allMatch(path -> whenStopped(path).equals(path));
@@ -83,7 +131,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
                 saved.isPresent()
                         ? saved.get().text(etcd.caFile()).orElse("")
                         : shell.read(etcd.caFile());
-        requireCa(cluster, host, etcd, ca);
+        requireCa(shell, caFile, etcd, ca);
         return new KubeadmNode(
                 shell.with(new ExternalNode.Layout(etcd.dataDir(), "", "")),
                 etcd,
@@ -91,13 +139,21 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
                 empty);
     }
 
-    static void requireCa(Cluster cluster, HostSpec host, EtcdManifest etcd, String pem)
+    static void requireCa(ExternalNode shell, Optional<Path> caFile, EtcdManifest etcd, String pem)
             throws IOException {
-        if (!hasAny(pem, cluster.spec().requireExternal().caFile())) {
-            throw ExternalSteps.wrongHosts(
-                    cluster,
-                    "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"
-                            .formatted(host.name(), etcd.caFile()));
+        if (!hasAny(pem, caFile)) {
+            throw ErrorCode.CONTROL_PLANE_INVALID.error(
+                    Text.printable(
+                            "node %s belongs to another cluster: its etcd CA %s is not the CA in the spec"
+                                    .formatted(shell.host().name(), etcd.caFile())),
+                    Subcommand.CLUSTER_APPLY
+                            .on(shell.manager().cluster())
+                            .with("-f", "FILE")
+                            .comment("after correcting the hosts in FILE")
+                            .or(
+                                    Subcommand.DR_RUNBOOK
+                                            .on(shell.manager().cluster())
+                                            .comment("shows the manual procedure")));
         }
     }
 
@@ -204,7 +260,8 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
 
     private static OperatorException unusable(HostSpec host, String path, String reason) {
         return ErrorCode.CONTROL_PLANE_INVALID.error(
-                "cannot restore in place: %s on node %s %s".formatted(path, host.name(), reason),
+                "Quorate cannot change the control plane: %s on node %s %s"
+                        .formatted(path, host.name(), reason),
                 ExternalNode.on(host, "ls -lA " + MANIFESTS));
     }
 
@@ -216,6 +273,22 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     @Override
     public String etcd() {
         return member().peerUrl();
+    }
+
+    @Override
+    public List<String> clientUrls() {
+        return pod().flag("advertise-client-urls")
+                .map(urls -> List.of(urls.split(",")))
+                .orElse(List.of());
+    }
+
+    @Override
+    public Optional<String> peerCertificate() {
+        return pod().flagPaths("peer-cert-file").stream().findFirst();
+    }
+
+    private StaticPod pod() {
+        return StaticPod.parse(manifest.text()).orElseThrow();
     }
 
     @Override

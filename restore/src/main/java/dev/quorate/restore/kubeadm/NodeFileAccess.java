@@ -41,7 +41,11 @@ public record NodeFileAccess(ExternalNode shell) {
             throw incomplete("it is empty, or a restore has stopped its control plane");
         }
         var etcd = KubeadmNode.check(shell.host(), manifests);
-        KubeadmNode.requireCa(cluster, shell.host(), etcd, files.text(etcd.caFile()).orElse(""));
+        KubeadmNode.requireCa(
+                shell,
+                cluster.spec().requireExternal().caFile(),
+                etcd,
+                files.text(etcd.caFile()).orElse(""));
         var required = new ArrayList<String>();
         // The kubelet of an external etcd runs without an API server.
         if (manifests.containsKey(MANIFESTS + "/kube-apiserver.yaml")) {

@@ -155,10 +155,7 @@ record OwnerCommands(Nodes nodes) {
                             host, "kubectl --kubeconfig /etc/kubernetes/admin.conf delete node")
                     .withAll(left.stream().map(Peer::member).toList())
                     .then(
-                            Remedy.shell(
-                                            "sudo sh -c 'kubeadm token create --print-join-command"
-                                                    + " --certificate-key $(kubeadm init phase"
-                                                    + " upload-certs --upload-certs | tail -n 1)'")
+                            Remedy.shell("sudo " + KubeadmNode.PRINT_JOIN_COMMAND)
                                     .comment(
                                             "on node %s; run the printed command on one new node at a time"
                                                     .formatted(host.name())));

@@ -146,10 +146,14 @@ record EtcdUnit(Map<String, List<String>> properties) {
     }
 
     /// Returns the absolute form of a path in etcd's settings.
-    String resolve(String path) {
+    String absolute(String path) {
         var directory = get("WorkingDirectory").replaceFirst("^[!-]", "");
-        var resolved =
-                Path.of(directory.isEmpty() ? "/" : directory).resolve(path).normalize().toString();
+        return Path.of(directory.isEmpty() ? "/" : directory).resolve(path).normalize().toString();
+    }
+
+    /// Like [#absolute], for a path that appears in scripts and commands.
+    String resolve(String path) {
+        var resolved = absolute(path);
         require(resolved.matches("/[\\w@%+=:,./-]+"), "has the unusable path " + resolved);
         return resolved;
     }

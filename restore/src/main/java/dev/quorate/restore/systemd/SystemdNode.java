@@ -13,12 +13,21 @@ import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ServerSettings;
 
 import java.io.IOException;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
 
 /// A node on which a systemd unit runs etcd. Quorate changes none of the owner's files; it only
 /// adds a drop-in while the member must not start.
 ///
 /// @param etcd the name of the unit
-public record SystemdNode(ExternalNode shell, Member member, String etcd) implements EtcdNode {
+public record SystemdNode(
+        ExternalNode shell,
+        Member member,
+        String etcd,
+        List<String> clientUrls,
+        Optional<String> peerCertificate)
+        implements EtcdNode {
     /// Reads the unit, its environment files and its configuration file.
     ///
     /// @throws OperatorException if the node is unreachable, lacks the unit, or has one that
@@ -76,20 +85,25 @@ public record SystemdNode(ExternalNode shell, Member member, String etcd) implem
             EtcdUnit.require(
                     fixed.isEmpty(),
                     "uses %s, which is a symbolic link or a mount point".formatted(fixed));
-            return new SystemdNode(located, EtcdUnit.member(settings, version.orElseThrow()), name);
+            return new SystemdNode(
+                    located,
+                    EtcdUnit.member(settings, version.orElseThrow()),
+                    name,
+                    settings.urls("advertise-client-urls").stream().map(URI::toString).toList(),
+                    settings.get("peer-cert-file").map(unit::absolute));
         } catch (IllegalArgumentException unusable) {
             throw refusal(shell, name, "it " + unusable.getMessage());
         }
     }
 
-    /// Returns the error for a unit that has to be restored by hand.
+    /// Returns the error for a unit that has to be restored and repaired by hand.
     public OperatorException refusal(String reason) {
         return refusal(shell, etcd, reason);
     }
 
     private static OperatorException refusal(ExternalNode shell, String unit, String reason) {
         return ErrorCode.UNIT_UNSUPPORTED.error(
-                "cannot restore %s on node %s in place: %s"
+                "Quorate cannot change %s on node %s: %s"
                         .formatted(unit, shell.host().name(), Text.printable(reason)),
                 ExternalNode.on(shell.host(), "systemctl cat " + unit)
                         .then(

@@ -213,7 +213,14 @@ public record AdoptionService(
         Optional<ClusterSpec> registered = clusters.registry().adoptedSpec(name);
         boolean keepsSettings = registered.isPresent() && !external.hosts().isEmpty();
         ClusterSpec settings = keepsSettings ? registered.get() : SpecReader.defaults();
-        var base = new AdoptedSpec(name, external, settings.policies());
+        var base =
+                new AdoptedSpec(
+                        name,
+                        external,
+                        settings.policies(),
+                        registered
+                                .map(ClusterSpec::replacement)
+                                .orElse(ClusterSpec.ReplacementSettings.OFF));
         ClusterSpec spec = recipients.isEmpty() ? base : base.withRecipients(recipients);
         return store.map(spec::withStore).orElse(spec);
     }
@@ -233,7 +240,8 @@ public record AdoptionService(
         Optional<ClusterSpec> registered = registry.adoptedSpec(requested.name());
         ClusterSpec spec = withInheritedSettings(registry, requested, takeover, registered, trust);
         takeover.ifPresent(found -> found.requireEncryption(spec));
-        requireUsableName(registry, spec, takeover.isPresent(), registered);
+        RepairOptIn.requirePossible(spec);
+        requireUsableName(registry, beforeOptIn(spec), takeover.isPresent(), registered);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
             etcd = connect(spec.requireExternal(), secrets);
@@ -285,7 +293,71 @@ public record AdoptionService(
                 continueLineage(cluster, lineage.get(), caller);
             }
         }
-        return takeFirstBackup(plan, caller, progress);
+        Adopted adopted = takeFirstBackup(plan, caller, progress);
+        if (spec.replacement().automatic()) {
+            turnOnRepair(spec.name(), caller, progress);
+        }
+        return adopted;
+    }
+
+    /// Returns the spec to register. Automatic repair is turned on only once the nodes are claimed.
+    private ClusterSpec beforeOptIn(ClusterSpec spec) throws IOException {
+        boolean alreadyOn =
+                clusters.registry()
+                        .adoptedSpec(spec.name())
+                        .filter(ClusterSpec::repairsAutomatically)
+                        .isPresent();
+        return AdoptedSpec.withRepair(spec, alreadyOn && spec.replacement().automatic());
+    }
+
+    private void turnOnRepair(String name, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (Cluster cluster = clusters.open(name)) {
+            var _ = turnOnRepair(cluster, Duration.ZERO, caller);
+            progress.note(RepairOptIn.result(name));
+        } catch (OperatorException failed) {
+            throw failed.withUnchanged("The cluster is adopted and backed up.")
+                    .withRemedy(
+                            failed.remedy()
+                                    .then(
+                                            Subcommand.CLUSTER_ADOPT
+                                                    .on(name)
+                                                    .with("--repair")
+                                                    .comment("then turns on automatic repair")));
+        }
+    }
+
+    /// Claims the nodes of an adopted cluster, and lets the daemon repair its members.
+    public Outcome turnOnRepair(Cluster cluster, Duration lockTimeout, Caller caller)
+            throws IOException, InterruptedException {
+        String command = "cluster adopt --repair -c " + cluster.name();
+        try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
+            ClusterSpec desired = AdoptedSpec.withRepair(cluster.spec(), true);
+            List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);
+            new RepairOptIn(cluster).apply(desired);
+            record(cluster, "apply", command, caller);
+            return new Outcome(cluster.name(), true, changes);
+        }
+    }
+
+    /// Checks that [#turnOnRepair] is possible, and returns its changes to the spec.
+    public Outcome planRepair(Cluster cluster, ProgressListener progress)
+            throws IOException, InterruptedException {
+        Clusters.requireNotDestroyed(cluster);
+        if (cluster.can(Capability.PROVISION)) {
+            throw ErrorCode.USAGE.error(
+                    "--repair is for an adopted cluster, and Quorate manages cluster \"%s\""
+                            .formatted(cluster.name()),
+                    Subcommand.CLUSTER_STATUS.on(cluster.name()));
+        }
+        new ClaimService(repositories.stores()).requireCurrent(cluster, progress);
+        ClusterSpec desired = AdoptedSpec.withRepair(cluster.spec(), true);
+        new RepairOptIn(cluster).check(desired);
+        return new Outcome(cluster.name(), false, SpecDiff.between(cluster.spec(), desired));
+    }
+
+    private static boolean turnsOnRepair(ClusterSpec current, ClusterSpec desired) {
+        return desired.replacement().automatic() && !current.repairsAutomatically();
     }
 
     /// Deposes the earlier manager on the nodes. The state shows whether this is due, so that a
@@ -598,7 +670,8 @@ public record AdoptionService(
         Optional<SigningKey> successor = takeover.map(found -> found.successor().key());
         Optional<String> incarnation =
                 takeover.flatMap(Takeover::lineage).map(LineageManifest::token);
-        return clusters.registry().adopt(plan.spec(), plan.secrets(), successor, incarnation);
+        return clusters.registry()
+                .adopt(beforeOptIn(plan.spec()), plan.secrets(), successor, incarnation);
     }
 
     /// From here on, the earlier fingerprint may be outdated even if the backup fails.
@@ -707,6 +780,10 @@ public record AdoptionService(
         ClusterSpec desired = loader.readChange(file, cluster, progress);
         try {
             loader.requireLogins(desired, file, current, progress);
+            RepairOptIn.requirePossible(desired);
+            if (turnsOnRepair(current, desired)) {
+                new RepairOptIn(cluster).check(desired);
+            }
             // Hosts can be added while etcd is down, which is when a restore needs them.
             if (!connection(desired.requireExternal())
                     .equals(connection(current.requireExternal()))) {
@@ -729,11 +806,15 @@ public record AdoptionService(
 
     /// Stores a spec from [#planChange]. A running daemon picks it up.
     public Outcome change(Cluster cluster, ClusterSpec desired, Duration lockTimeout, Caller caller)
-            throws IOException {
+            throws IOException, InterruptedException {
         var command = "cluster apply -c " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);
-            cluster.write(desired);
+            if (turnsOnRepair(cluster.spec(), desired)) {
+                new RepairOptIn(cluster).apply(desired);
+            } else {
+                cluster.write(desired);
+            }
             record(cluster, "apply", command, caller);
             return new Outcome(cluster.name(), true, changes);
         }

@@ -116,7 +116,7 @@ public record AutomationService(
         var cluster = open(state);
         var supervisor = new ClusterWatch(watch(state), cluster, listener);
         return new ReconcileSession(
-                cluster.can(Capability.CHANGE_MEMBERS)
+                cluster.can(Capability.PROVISION)
                         ? ClusterReconciler.create(cluster.context(), supervisor, binaries)
                         : new ExternalMonitor(cluster, supervisor));
     }

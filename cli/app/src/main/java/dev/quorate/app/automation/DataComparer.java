@@ -85,15 +85,8 @@ record DataComparer(Etcd etcd, boolean sparesLeader) {
                         differing.size() < hashes.size()));
     }
 
-    /// At the compact revision itself, members with the same data can report different hashes (etcd
-    /// 3.5.5).
     private static boolean comparable(List<MemberHash> hashes) {
-        var first = hashes.getFirst();
-        return first.revision() > first.compactRevision()
-                && hashes.stream()
-                        .allMatch(hash ->
-                                hash.revision() == first.revision()
-                                        && hash.compactRevision() == first.compactRevision());
+        return hashes.stream().allMatch(hashes.getFirst()::comparableWith);
     }
 
     private static long agreeing(List<MemberHash> hashes, MemberHash with) {

@@ -23,6 +23,7 @@ import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -192,8 +193,13 @@ public record ChangeService(
                 return ChangeResult.of(
                         cluster.defragment(request, lock, lockTimeout, progress.steps()));
             }
+            if (!cluster.can(Capability.PROVISION)) {
+                cluster.context().requireNoBlockingOperation(intent);
+                return ChangeResult.of(
+                        cluster.context().runAdopted(request, lock, progress.steps()));
+            }
             var managed = desired.requireManaged();
-            if (intent instanceof Intent.Remove(var member) && !desired.equals(current)) {
+            if (intent instanceof Intent.Remove(var member, var _) && !desired.equals(current)) {
                 requireNotReplaced(cluster, member, managed);
             }
             cluster.context().requireNoBlockingOperation(intent);

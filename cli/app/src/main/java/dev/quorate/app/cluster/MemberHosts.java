@@ -12,6 +12,7 @@ import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -99,7 +100,7 @@ public final class MemberHosts {
                                 : unreachable(cluster));
     }
 
-    private static boolean sameId(MemberId id, String text) {
+    static boolean sameId(MemberId id, String text) {
         try {
             return MemberId.parse(text).equals(id);
         } catch (IllegalArgumentException noId) {
@@ -140,7 +141,14 @@ public final class MemberHosts {
                                                 || sameId(candidate.member().id(), text))
                                 .flatMap(candidate -> candidate.host().stream())
                                 .findFirst())
-                .orElseThrow(() -> unknown(text, cluster));
+                .orElseThrow(() -> noHost(view, text, cluster));
+    }
+
+    private static OperatorException noHost(ClusterView view, String text, String cluster) {
+        if (!view.adopted()) {
+            return unknown(text, cluster);
+        }
+        return ExternalSpec.noHostFor(cluster, member(view, text, cluster).member().label());
     }
 
     /// Returns the number of voters in a member list that a quorum has confirmed. A count from a

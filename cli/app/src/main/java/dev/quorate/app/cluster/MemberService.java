@@ -2,6 +2,7 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.status.StatusService;
@@ -9,6 +10,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.state.Journal.Operation;
@@ -75,10 +77,13 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
 
     private static List<String> hosts(Cluster cluster, List<String> members)
             throws IOException, InterruptedException {
+        if (members.isEmpty() && !cluster.can(Capability.PROVISION)) {
+            return AdoptedMemberRequests.observe(cluster).allHosts();
+        }
         if (members.isEmpty()) {
             return MemberHosts.occupied(cluster).stream().map(HostSpec::name).toList();
         }
-        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
+        var view = cluster.observeWithHosts(Cluster.PROBE_TIMEOUT);
         return members.stream()
                 .map(member -> MemberHosts.host(view, member, cluster.name()).spec().name())
                 .toList();
@@ -91,6 +96,12 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
             throws IOException, InterruptedException {
         var command =
                 "member add %s-c %s".formatted(host == null ? "" : host + " ", cluster.name());
+        if (!cluster.can(Capability.PROVISION)) {
+            return changes.plan(
+                    cluster,
+                    AdoptedMemberRequests.observe(cluster).add(Optional.ofNullable(host)),
+                    command);
+        }
         var interrupted = interruptedAdd(cluster, command);
         if (interrupted.filter(Operation::succeeded).isPresent()) {
             progress.remark(
@@ -152,9 +163,26 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
 
     /// Plans removing a member. An interrupted removal of the same member resumes, even if the
     /// member has already left the member list.
-    public ChangePlan planRemove(Cluster cluster, String member)
+    ///
+    /// @param overrideReason present to remove a member of an adopted cluster that cannot be
+    ///   stopped
+    public ChangePlan planRemove(Cluster cluster, String member, Optional<String> overrideReason)
             throws IOException, InterruptedException {
         var command = "member remove %s -c %s".formatted(member, cluster.name());
+        if (!cluster.can(Capability.PROVISION)) {
+            String override =
+                    overrideReason
+                            .map(reason ->
+                                    " --override %s --reason %s"
+                                            .formatted(
+                                                    Intent.Remove.OVERRIDE,
+                                                    ShellText.quoted(reason)))
+                            .orElse("");
+            return changes.plan(
+                    cluster,
+                    AdoptedMemberRequests.observe(cluster).remove(member, overrideReason),
+                    command + override);
+        }
         if (openIntent(cluster) instanceof Intent.Remove interrupted
                 && cluster.state().journal().names(interrupted.target()).contains(member)) {
             // The smaller spec was stored before that removal started.
@@ -184,6 +212,10 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
             throws IOException, InterruptedException {
         var onto = Optional.ofNullable(host);
         var command = replaceCommand(cluster, member, onto);
+        if (!cluster.can(Capability.PROVISION)) {
+            return changes.plan(
+                    cluster, AdoptedMemberRequests.observe(cluster).replace(member, onto), command);
+        }
         if (openIntent(cluster) instanceof Intent.Replace interrupted
                 && cluster.state().journal().names(interrupted.target()).contains(member)) {
             if (host != null && !interrupted.onto().equals(onto)) {
@@ -249,8 +281,8 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
     /// Returns the last lines of a member's etcd log.
     public List<String> logs(Cluster cluster, String member, int lines)
             throws IOException, InterruptedException {
-        var view = cluster.observe(StatusService.PROBE_TIMEOUT);
+        var view = cluster.observeWithHosts(StatusService.PROBE_TIMEOUT);
         var host = MemberHosts.host(view, member, cluster.name()).spec();
-        return cluster.hosts().log(host, Math.max(1, lines));
+        return cluster.log(host, Math.max(1, lines));
     }
 }

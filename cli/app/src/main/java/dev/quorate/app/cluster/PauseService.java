@@ -80,7 +80,7 @@ public record PauseService(Clusters clusters, InstantSource clock) {
     public Plan planMaintenance(
             Cluster cluster, String member, @Nullable Duration duration, Caller caller)
             throws IOException, InterruptedException {
-        var view = cluster.observe(Cluster.PROBE_TIMEOUT);
+        var view = cluster.observeWithHosts(Cluster.PROBE_TIMEOUT);
         var host = MemberHosts.host(view, member, cluster.name());
         var name =
                 host.identity()

@@ -119,6 +119,10 @@ public record ServerCheck(Clusters clusters, EtcdInstaller installer, Servers se
     /// @throws OperatorException if a check fails
     public void requireFor(PlanPreview plan, ProgressListener progress)
             throws IOException, InterruptedException {
+        if (!servers.spec().can(Capability.PROVISION)) {
+            // The planner checks the nodes of an adopted cluster.
+            return;
+        }
         var receiving = new HashSet<String>();
         var leaving = new HashSet<String>();
         for (var proceed : plan.steps()) {

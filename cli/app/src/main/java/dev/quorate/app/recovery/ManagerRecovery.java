@@ -32,6 +32,7 @@ import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshHost;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -288,7 +289,11 @@ public record ManagerRecovery(
                             empty.claims(),
                             connector.clock());
             try (Hosts hosts = connector.hosts().connect(owner)) {
-                return new HostClaims(spec, known, owner, hosts, connector.fanOut()).read();
+                HostClaims.Tokens tokens =
+                        spec.can(Capability.PROVISION)
+                                ? new HostClaims.OnHosts(hosts)
+                                : connector.nodes().connect(owner, spec.requireExternal());
+                return new HostClaims(known, tokens, connector.fanOut()).read();
             }
         } finally {
             DurableFiles.deleteTree(root);

@@ -3,7 +3,6 @@ package dev.quorate.app.rescue;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.manager.host.DataFiles;
-import dev.quorate.manager.host.Host;
 import dev.quorate.manager.observe.DataCheck;
 import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.spec.HostSpec;
@@ -19,12 +18,13 @@ import java.util.Optional;
 /// deletes the copy.
 public record CopiedDataReader(StoredClusterState state) implements DataDiagnosis.DataReader {
     @Override
-    public Optional<DataCheck.Finding> read(Host hosts, HostSpec host, DataFiles files)
-            throws IOException {
+    public Optional<DataCheck.Finding> read(
+            DataDiagnosis.Source hosts, HostSpec host, DataFiles files)
+            throws IOException, InterruptedException {
         try (var work = new TemporaryDirectory(ScratchDirectory.at(state.scratch()).newFile())) {
             // A server sends an archive, which is unpacked next to itself.
             Path copy = work.resolve("member", 2 * files.bytes());
-            hosts.copyData(host, Optional.empty(), copy);
+            hosts.copy(host, copy);
             // A copy omits symbolic links, and such a file must not count as lost.
             for (String file : files.versions().keySet()) {
                 if (!Files.isRegularFile(copy.resolve(file))) {

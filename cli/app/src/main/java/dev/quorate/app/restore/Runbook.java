@@ -34,7 +34,7 @@ record Runbook(RunbookFacts facts) {
     /// Describes the cluster in one line.
     String etcd() {
         return switch (facts.spec()) {
-            case AdoptedSpec(_, var external, _) ->
+            case AdoptedSpec(_, var external, _, _) ->
                     "adopted (%s), %s"
                             .formatted(
                                     external.installation().label(),

@@ -28,7 +28,7 @@ record Diagnoser(Cluster cluster, ClusterView view) {
         Set<String> stopped = Set.of();
         Optional<Remedy> remedy = Optional.empty();
         Optional<Long> clusterId = Optional.empty();
-        if (cluster.can(Capability.CHANGE_MEMBERS) && needsRepair()) {
+        if (cluster.can(Capability.PROVISION) && needsRepair()) {
             ClusterHistory history = cluster.history(new Intent.Repair(), indexes);
             stopped = history.remediation().stopped();
             remedy = insteadOfRepair(history);

@@ -13,6 +13,7 @@ import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.restore.install.RestoreTool;
+import dev.quorate.restore.node.ScriptedNodes;
 
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -43,7 +44,8 @@ public record Ports(
     /// called.
     public static Ports system(Map<String, String> variables, InstantSource clock) {
         return new Ports(
-                ClusterConnector.system(clock),
+                ClusterConnector.system(clock)
+                        .withNodes((owner, access) -> new ScriptedNodes(owner, access)),
                 root -> ManagerState.open(root),
                 (address, settings) -> Stores.open(address, settings),
                 EtcdInstaller.on(Machine.current().withVariables(variables)),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.StatefulSetSpec;
@@ -100,7 +101,11 @@ class MemberRepairRunbookTest {
                         Optional.empty());
         var facts =
                 new RunbookFacts(
-                        new AdoptedSpec("prod", external, SpecReader.defaults().policies()),
+                        new AdoptedSpec(
+                                "prod",
+                                external,
+                                SpecReader.defaults().policies(),
+                                ClusterSpec.ReplacementSettings.OFF),
                         List.of(),
                         KnownMembers.NONE,
                         Path.of("/var/lib/quorate"),

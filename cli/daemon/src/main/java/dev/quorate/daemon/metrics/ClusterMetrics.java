@@ -32,7 +32,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                             "Decisions made by this daemon",
                             kind.getValue());
         }
-        if (sample.probe().map(probe -> probe.spec().can(Capability.CHANGE_MEMBERS)).orElse(true)) {
+        if (sample.probe().map(probe -> probe.spec().repairsAutomatically()).orElse(true)) {
             series.gauge(
                     "quorate_auto_repair_enabled",
                     "1 if automatic repair is enabled, 0 after `cluster pause`",

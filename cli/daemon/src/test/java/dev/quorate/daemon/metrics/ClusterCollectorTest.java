@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -92,7 +93,12 @@ class ClusterCollectorTest {
                         Optional.empty(),
                         ExternalSpec.Installation.OTHER,
                         List.of());
-        var spec = new AdoptedSpec("dev", access, cluster.spec().policies());
+        var spec =
+                new AdoptedSpec(
+                        "dev",
+                        access,
+                        cluster.spec().policies(),
+                        ClusterSpec.ReplacementSettings.OFF);
         var timedOut = Duration.ofSeconds(10);
         collector = newMetrics().register(cluster.state());
 

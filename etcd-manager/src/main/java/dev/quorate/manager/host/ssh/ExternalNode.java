@@ -215,6 +215,7 @@ public record ExternalNode(
                         + claim.prefix()
                         + GuardScript.resource("ssh/node.sh")
                         + GuardScript.resource("ssh/" + script)
+                        + GuardScript.resource("ssh/member.sh")
                         + "\"$@\"\n";
         var arguments = new ArrayList<>(List.of(layout.data(), layout.wal(), layout.owner()));
         arguments.addAll(call);

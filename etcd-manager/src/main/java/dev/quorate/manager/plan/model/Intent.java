@@ -64,8 +64,18 @@ public sealed interface Intent {
     record Replace(MemberId target, Optional<String> onto) implements Intent {}
 
     /// Removes one member. The member count in the spec has already been lowered.
+    ///
+    /// @param unstoppedOverride the operator's reason for removing a member of an adopted cluster
+    ///   that Quorate cannot stop
     @JsonTypeName("Remove")
-    record Remove(MemberId target) implements Intent {}
+    record Remove(MemberId target, Optional<String> unstoppedOverride) implements Intent {
+        /// The name with which `--override` removes such a member.
+        public static final String OVERRIDE = "unreachable-hosts";
+
+        public Remove(MemberId target) {
+            this(target, Optional.empty());
+        }
+    }
 
     /// Promotes a learner, even if it was added outside Quorate.
     @JsonTypeName("Promote")
@@ -182,6 +192,19 @@ public sealed interface Intent {
                     Destroy _ ->
                     List.of();
         };
+    }
+
+    /// Returns the host that the request names for a new member.
+    default Optional<String> joiningHost() {
+        if (this instanceof Replace replace) {
+            return replace.onto();
+        }
+        return this instanceof Reconcile reconcile ? reconcile.onto() : Optional.empty();
+    }
+
+    /// Returns false for the requests that change neither a host nor the member list.
+    default boolean concernsHosts() {
+        return !(this instanceof Defragment || this instanceof MoveLeader);
     }
 
     /// Returns whether this intent brings the number of voters to the count in the spec.

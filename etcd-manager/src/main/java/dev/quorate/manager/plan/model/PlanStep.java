@@ -17,7 +17,7 @@ import java.util.Optional;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 public sealed interface PlanStep {
     /// Installs certificates and an identity record that permits one start with an empty data
-    /// directory.
+    /// directory. A node of an adopted cluster gets a log header instead.
     ///
     /// @param id empty in a new cluster, where etcd assigns the ID at the first start
     @JsonTypeName("PrepareHost")
@@ -61,8 +61,8 @@ public sealed interface PlanStep {
     @JsonTypeName("MoveLeader")
     record MoveLeader(MemberId from, MemberId to, String member) implements PlanStep {}
 
-    /// A step that frees database space. Unlike other steps, it lasts until etcd has finished the
-    /// work.
+    /// A step that works on whole databases. Unlike other steps, it lasts until etcd has finished
+    /// the work.
     sealed interface DatabaseStep extends PlanStep {}
 
     /// Discards the history before a revision.
@@ -75,6 +75,11 @@ public sealed interface PlanStep {
     /// Disarms all NOSPACE alarms.
     @JsonTypeName("DisarmAlarm")
     record DisarmAlarm() implements DatabaseStep {}
+
+    /// Compares the HashKV of a new voter with that of another one.
+    @JsonTypeName("CompareData")
+    record CompareData(MemberId id, String member, MemberId otherId, String other)
+            implements DatabaseStep {}
 
     /// Enables a downgrade, which makes etcd lower the cluster version.
     ///
@@ -187,6 +192,8 @@ public sealed interface PlanStep {
             case Compact step -> "compact the history to revision " + step.revision();
             case Defragment step -> "defragment " + step.member();
             case DisarmAlarm _ -> "disarm the NOSPACE alarm";
+            case CompareData step ->
+                    "compare the data of %s with %s".formatted(step.member(), step.other());
             case MoveLeader step -> "transfer leadership to %s".formatted(step.member());
             case RenewOwnCertificate _ -> "renew Quorate's client certificate";
             case RenewCertificates step -> "renew the certificates of " + step.member();
@@ -229,6 +236,8 @@ public sealed interface PlanStep {
             case Compact step -> "Compacted the history to revision " + step.revision();
             case Defragment step -> "Defragmented " + step.member();
             case DisarmAlarm _ -> "Disarmed the NOSPACE alarm";
+            case CompareData step ->
+                    "Compared the HashKV of %s with %s".formatted(step.member(), step.other());
             case MoveLeader step -> "Transferred leadership to " + step.member();
             case RenewOwnCertificate _ -> "Renewed Quorate's client certificate";
             case RenewCertificates step -> "Renewed the certificates of " + step.member();

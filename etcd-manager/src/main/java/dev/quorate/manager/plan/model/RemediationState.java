@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
 /// @param suspensions the pause and maintenance settings
 /// @param appliedMembers the number of voters last applied by a command; empty if the journal has
 ///   none
+/// @param rejoin used only for an adopted cluster
 public record RemediationState(
         Map<MemberId, MemberCondition> conditions,
         Map<String, List<Instant>> restarts,
@@ -30,7 +31,8 @@ public record RemediationState(
         List<Instant> replacements,
         List<Instant> additions,
         Suspensions suspensions,
-        Optional<Integer> appliedMembers) {
+        Optional<Integer> appliedMembers,
+        RejoinProgress rejoin) {
     public static final RemediationState NONE =
             new RemediationState(
                     Map.of(),
@@ -49,6 +51,40 @@ public record RemediationState(
         voters = Set.copyOf(voters);
         replacements = List.copyOf(replacements);
         additions = List.copyOf(additions);
+    }
+
+    public RemediationState(
+            Map<MemberId, MemberCondition> conditions,
+            Map<String, List<Instant>> restarts,
+            Set<String> stopped,
+            Set<MemberId> voters,
+            List<Instant> replacements,
+            List<Instant> additions,
+            Suspensions suspensions,
+            Optional<Integer> appliedMembers) {
+        this(
+                conditions,
+                restarts,
+                stopped,
+                voters,
+                replacements,
+                additions,
+                suspensions,
+                appliedMembers,
+                RejoinProgress.NONE);
+    }
+
+    public RemediationState with(RejoinProgress other) {
+        return new RemediationState(
+                conditions,
+                restarts,
+                stopped,
+                voters,
+                replacements,
+                additions,
+                suspensions,
+                appliedMembers,
+                other);
     }
 
     /// An operator's suspensions of automatic repair.
@@ -104,7 +140,8 @@ public record RemediationState(
                 replacements,
                 additions,
                 suspensions,
-                appliedMembers);
+                appliedMembers,
+                rejoin);
     }
 
     public static long countWithin(List<Instant> times, Duration past, Instant now) {

@@ -1,5 +1,6 @@
 package dev.quorate.manager.spec.codec;
 
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.yaml.Position;
 import dev.quorate.manager.spec.yaml.ProblemCollector;
@@ -34,7 +35,16 @@ final class InheritedSettings {
     private InheritedSettings() {}
 
     static Mapping addTo(Mapping document, ClusterSpec source) {
-        var written = YamlDocument.read(SpecWriter.yaml(source), new ProblemCollector(""));
+        // A managed cluster has other defaults for automatic repair.
+        ClusterSpec inherited =
+                source instanceof AdoptedSpec adopted
+                        ? new AdoptedSpec(
+                                adopted.name(),
+                                adopted.access(),
+                                adopted.policies(),
+                                ClusterSpec.ReplacementSettings.OFF)
+                        : source;
+        var written = YamlDocument.read(SpecWriter.yaml(inherited), new ProblemCollector(""));
         return merge("", document, (Mapping) written.orElseThrow());
     }
 

@@ -123,8 +123,8 @@ final class SpecFormat {
         hook = hook(rest.mapping("hooks", "Programs that run on the manager."));
         replacement =
                 replacement(
-                        rest.mapping("replacement", "Automatic replacement of lost members.")
-                                .of(ManagedSpec::replacement));
+                        spec.mapping("replacement", "Automatic replacement of lost members.")
+                                .ifPresent(SpecFormat::writtenReplacement));
         policies = PolicyFormat.declare(spec.of(ClusterSpec::policies));
     }
 
@@ -164,7 +164,8 @@ final class SpecFormat {
         spec.mapping.refuseManagedKeys(in);
         var access = external.get(in);
         var nodes = hosts.external(in).stream().map(HostDraft::toExternal);
-        return () -> new AdoptedSpec(cluster, access.withHosts(nodes.toList()), common);
+        ReplacementSettings repair = replacement.get(in);
+        return () -> new AdoptedSpec(cluster, access.withHosts(nodes.toList()), common, repair);
     }
 
     private Supplier<ClusterSpec> managed(
@@ -279,7 +280,10 @@ final class SpecFormat {
     private static Decoder<ReplacementSettings> replacement(Keys<ReplacementSettings> keys) {
         var automatic =
                 keys.key("automatic", BOOLEAN, ReplacementSettings::automatic)
-                        .byDefault("true", "Whether the daemon replaces members.");
+                        .byDefault(
+                                "true",
+                                "Whether the daemon replaces members. For an adopted cluster, the"
+                                        + " default is false.");
         var grace = keys.mapping("grace", "The time that a failure must last.");
         var dataLost =
                 grace.key("dataLost", duration("1s", "30d"), ReplacementSettings::dataLost)
@@ -290,9 +294,22 @@ final class SpecFormat {
         var perDay =
                 keys.key("maxPerDay", integer(1, 24), ReplacementSettings::maxPerDay)
                         .byDefault("2", "The maximum number of replacements in 24 hours.");
-        return in ->
-                new ReplacementSettings(
-                        automatic.get(in), dataLost.get(in), hostLost.get(in), perDay.get(in));
+        return in -> {
+            boolean offByDefault = in.has("external") && !automatic.has(in);
+            return new ReplacementSettings(
+                    automatic.get(in) && !offByDefault,
+                    dataLost.get(in),
+                    hostLost.get(in),
+                    perDay.get(in));
+        };
+    }
+
+    /// Omits the defaults of an adopted cluster, so that earlier releases can still read its spec.
+    private static Optional<ReplacementSettings> writtenReplacement(ClusterSpec spec) {
+        if (spec.external().isPresent() && spec.replacement().equals(ReplacementSettings.OFF)) {
+            return Optional.empty();
+        }
+        return Optional.of(spec.replacement());
     }
 
     private EtcdVersion version(Scalar value) {

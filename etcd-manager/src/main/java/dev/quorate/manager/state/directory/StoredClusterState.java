@@ -239,8 +239,8 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     /// Points a spec's saved credentials at this machine's copies. The spec has the paths of the
     /// machine that wrote it.
     public ClusterSpec onThisMachine(ClusterSpec spec) {
-        return spec instanceof AdoptedSpec(var name, var access, var policies)
-                ? new AdoptedSpec(name, access.withFiles(this::onThisMachine), policies)
+        return spec instanceof AdoptedSpec adopted
+                ? AdoptedSpec.withAccess(spec, adopted.access().withFiles(this::onThisMachine))
                 : spec;
     }
 

@@ -179,6 +179,15 @@ stage_log() (
     remove "$1.partial"
 )
 
+# stage_segment STAGED OWNER NAME BYTES BASE64. Creates a member directory with one log segment, allocated as etcd does.
+stage_segment() (
+    enter_new "$1"
+    mkdir member member/snap member/wal
+    echo "$5" | base64 -d >"member/wal/$3"
+    fallocate -l "$4" "member/wal/$3" 2>/dev/null || truncate -s "$4" "member/wal/$3"
+    hand_over "$2" go=
+)
+
 # discard_members DIRECTORY. Deletes staged data. A partly deleted directory must not count as staged.
 discard_members() {
     local staged

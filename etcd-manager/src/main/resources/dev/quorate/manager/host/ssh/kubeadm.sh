@@ -77,14 +77,19 @@ end_processes() {
     done
 }
 
-# These components keep no state, and an API server would take 30 seconds to exit.
-stop_api() {
-    remove_pods kube-apiserver kube-controller-manager kube-scheduler
-    # A kubelet can run for months with a configuration that it cannot start with, such as an expired certificate.
+# Follows a restart. A kubelet can run for months with a configuration that it cannot start with, such as an expired
+# certificate.
+require_kubelet() {
     started=$(systemctl show -p MainPID --value kubelet.service)
     sleep 3
     [ "$started" != 0 ] && [ "$started" = "$(systemctl show -p MainPID --value kubelet.service)" ] ||
         refuse "kubelet.service exits after a restart, so it could not start the control plane again"
+}
+
+# These components keep no state, and an API server would take 30 seconds to exit.
+stop_api() {
+    remove_pods kube-apiserver kube-controller-manager kube-scheduler
+    require_kubelet
     end_processes KILL api_processes
 }
 
@@ -208,4 +213,58 @@ install_files() {
         move "$draft/new" "$entry"
         remove "$draft"
     done
+}
+
+# activity PEER_URLS. Prints a value of NodeView.Activity.
+activity() {
+    systemctl -q is-active kubelet.service || refuse "kubelet.service is not active"
+    if [ ! -e "$stopped/etcd.yaml" ]; then
+        if enabled; then echo RUNNING; else echo STOPPED; fi
+    elif enabled || [ -n "$(etcd_processes "$1")" ]; then
+        echo PARTLY_BLOCKED
+    else
+        echo BLOCKED
+    fi
+}
+
+etcd_pid() {
+    etcd_processes "$1" | head -n 1
+}
+
+# container_logs COUNT LINES. Prints the output of the last containers, without the prefix of the runtime.
+container_logs() {
+    lines=$2
+    # shellcheck disable=SC2012 # These paths have no spaces.
+    ls -tr /var/log/pods/kube-system_etcd-*/etcd/*.log 2>/dev/null | tail -n "$1" |
+        xargs -r tail -q -n "$lines" | cut -d ' ' -f 4- | tail -n "$lines"
+}
+
+# member_log ETCD LINES
+member_log() {
+    container_logs 2 "$2"
+}
+
+last_run() {
+    container_logs 1 1000
+}
+
+# block_etcd PEER_URLS. The first restart only shows that the kubelet comes back, while etcd is still untouched.
+block_etcd() {
+    if enabled; then
+        systemctl restart kubelet.service 8>&- || true
+        require_kubelet
+    fi
+    stop_etcd "$1"
+}
+
+# If the owner has written the manifest again, that one is kept.
+unblock_etcd() {
+    ! enabled || rm -f "$stopped/etcd.yaml"
+    add_pods etcd
+    [ ! -d "$stopped" ] || rmdir --ignore-fail-on-non-empty "$stopped"
+}
+
+# The components may have cached an empty cluster. The kubelet starts them again.
+restart_clients() {
+    for pid in $(api_processes); do kill -s KILL "$pid" 2>/dev/null || true; done
 }

@@ -12,6 +12,7 @@ shift 3
 case $1 in
     read_file | wal_head | contents | in_use | facts | free_bytes | copy_data | recorded_token | uname) ;;
     list_manifests | readiness | pack_files | pack_standard_files | describe | other_files | version) ;;
+    immovable | inspect_member | member_log | certificate | membership_owner) ;;
     *)
         # The script of a killed run may still be running.
         exec 8>>/run/quorate-restore.lock
@@ -72,10 +73,16 @@ progress() {
     write_mark "$data/member/quorate-progress" "$1"
 }
 
-free_bytes() {
-    existing=$data
+# nearest DIRECTORY. Prints the directory, or else the closest one above it that exists.
+nearest() {
+    existing=$1
     while [ ! -d "$existing/" ]; do existing=${existing%/*}; done
-    echo $(($(stat -f -c '%a * %S' "$existing/")))
+    echo "$existing/"
+}
+
+# free_bytes [DIRECTORY]
+free_bytes() {
+    echo $(($(stat -f -c '%a * %S' "$(nearest "${1:-$data}")")))
 }
 
 discard() {
@@ -83,13 +90,24 @@ discard() {
     [ -z "$wal" ] || remove "$wal".quorate-staged-*
 }
 
-# stage INCARNATION CHECKSUMS. Unpacks standard input.
-stage() {
-    discard
+make_data_directories() {
     make_directory "$data" 0700 "$owner"
     [ -z "$wal" ] || make_directory "${wal%/*}" 0700 "$owner"
     [ -n "$owner" ] || owner=$(owner_of "$data")
+}
+
+# stage INCARNATION CHECKSUMS. Unpacks standard input.
+stage() {
+    discard
+    make_data_directories
     stage_member "$data/quorate-staged-$1" "${wal:+$wal.quorate-staged-$1}" "$owner" go= "$1" "$2"
+}
+
+# link_to_log QUARANTINE. Records in the member directory where its separate log goes.
+link_to_log() {
+    [ -d "$data/member" ] || return 0
+    inside "$data/member" ln -sfT "$1" ./quorate-wal
+    inside "$data/member" sync .
 }
 
 # swap ETCD INCARNATION OLD_INCARNATION. The marked member directory is installed last. etcd would replay an old log
@@ -103,10 +121,7 @@ swap() {
     is_unused "$data" 5 || refuse "etcd is still running on $data"
     if [ -d "$wal" ] && [ -d "$log" ]; then
         old=$wal.quarantine-$3.$(date +%s)
-        if [ -d "$data/member" ]; then
-            inside "$data/member" ln -sfT "$old" ./quorate-wal
-            inside "$data/member" sync .
-        fi
+        link_to_log "$old"
         move "$wal" "$old"
     fi
     quarantine=$data/quarantine-$3

@@ -6,6 +6,10 @@ block() {
     echo "/etc/systemd/system/$1.d/zz-quorate-restore.conf"
 }
 
+has_drop_in() {
+    [ -e "$(block "$1")" ] || [ -e "$(block "$1").partial" ]
+}
+
 property() {
     systemctl show -p "$2" --value "$1"
 }
@@ -14,7 +18,7 @@ property() {
 describe() {
     systemctl show "$1" -p Id,LoadState,ExecStart,Environment,EnvironmentFiles,PassEnvironment,UnsetEnvironment \
         -p User,Group,DynamicUser,WorkingDirectory,RootDirectory,RootImage,BindPaths,BoundBy,TriggeredBy
-    [ -e "$(block "$1")" ] || systemctl show "$1" -p NeedDaemonReload
+    has_drop_in "$1" || systemctl show "$1" -p NeedDaemonReload
     property "$1" EnvironmentFiles | while read -r line; do
         pattern=${line% (ignore_errors=*}
         (
@@ -63,9 +67,9 @@ stop_etcd() {
     file=$(block "$1")
     [ -d "${file%/*}" ] || install -d "${file%/*}"
     cat >"$file.partial" <<EOF
-# Quorate is replacing the data of this member, and removes this file afterward. To see how to resume the restore, run
-# "quorate cluster status". Starting etcd now could mix old and restored members. If the restore has
-# finished without this node, empty etcd's data directory, delete this file, and add the node as a new member.
+# Quorate has stopped this member, for a restore, a repair, or "quorate member stop" or "remove". Starting etcd now
+# could split the cluster. "quorate cluster status" shows how to continue, and "quorate member add" joins a node that is
+# no longer a member. To join it with another tool, empty etcd's data directory and delete this file.
 [Unit]
 AssertPathExists=!$file
 EOF
@@ -80,15 +84,57 @@ EOF
 # start_etcd UNIT
 start_etcd() {
     progress started
-    file=$(block "$1")
-    rm -f "$file"
-    [ ! -d "${file%/*}" ] || rmdir --ignore-fail-on-non-empty "${file%/*}"
-    systemctl daemon-reload
-    restart "$1"
+    unblock_etcd "$1"
 }
 
 # restart UNIT. etcd reports that it is ready only once there is a quorum, so this does not wait.
 restart() {
     systemctl reset-failed "$1" 2>/dev/null || true
     systemctl start --no-block "$1" 8>&-
+}
+
+# activity UNIT. Prints a value of NodeView.Activity.
+activity() {
+    if has_drop_in "$1"; then
+        if running "$1"; then echo PARTLY_BLOCKED; else echo BLOCKED; fi
+        return
+    fi
+    case $(property "$1" ActiveState):$(property "$1" UnitFileState):$(property "$1" Result) in
+        # A unit also fails if it is stopped and takes too long to exit.
+        inactive:* | deactivating:*:success | failed:disabled:* | failed:masked* | failed:*:timeout) echo STOPPED ;;
+        failed:*) echo FAILED ;;
+        *) echo RUNNING ;;
+    esac
+}
+
+etcd_pid() {
+    property "$1" MainPID
+}
+
+# member_log UNIT LINES
+member_log() {
+    journalctl -qa -o cat -n "$2" -u "$1" | tail -c 8000000
+}
+
+last_run() {
+    journalctl -qa -o cat -n 1000 "_SYSTEMD_INVOCATION_ID=$(property "$1" InvocationID)" 2>/dev/null || true
+}
+
+block_etcd() {
+    stop_etcd "$1"
+}
+
+# unblock_etcd UNIT. The renamed file has no effect. It tells an interrupted start from a stop by the owner.
+unblock_etcd() {
+    file=$(block "$1")
+    [ ! -e "$file" ] || mv -T "$file" "$file.partial"
+    [ ! -e "$file.partial" ] || systemctl daemon-reload
+    restart "$1"
+    rm -f "$file.partial"
+    [ ! -d "${file%/*}" ] || { sync "${file%/*}" && rmdir --ignore-fail-on-non-empty "${file%/*}"; }
+}
+
+# The clients of a unit are unknown.
+restart_clients() {
+    :
 }

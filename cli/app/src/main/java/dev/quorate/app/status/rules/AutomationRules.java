@@ -10,7 +10,6 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.SettingsVersion;
-import dev.quorate.manager.spec.Capability;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +67,7 @@ public final class AutomationRules {
     /// backup. Without an archive, cron may take the snapshots instead.
     static Optional<Condition> noDaemon(ClusterFacts facts) {
         String missing =
-                facts.can(Capability.CHANGE_MEMBERS)
+                facts.spec().repairsAutomatically()
                         ? "no automatic repair, scheduled backups or archiving"
                         : "no scheduled backups or archiving";
         boolean archives = facts.spec().backup().archive().isPresent();

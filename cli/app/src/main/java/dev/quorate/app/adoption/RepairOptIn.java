@@ -1,0 +1,83 @@
+package dev.quorate.app.adoption;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.app.cluster.MemberHosts;
+import dev.quorate.backup.format.WriterId;
+import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.NodeView;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.state.directory.ClaimState;
+
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+
+/// Turns on the automatic repair of an adopted cluster. It claims the nodes, so that no other
+/// manager changes the members.
+public record RepairOptIn(Cluster cluster) {
+    /// @throws OperatorException if the spec asks for repair, but has no nodes that Quorate can
+    ///   repair
+    static void requirePossible(ClusterSpec spec) {
+        if (spec.replacement().automatic() && !spec.can(Capability.CHANGE_MEMBERS)) {
+            throw spec.requireExternal().lacks(Capability.CHANGE_MEMBERS, spec.name());
+        }
+    }
+
+    /// Checks that every voter has a usable node that no other manager has claimed. The observation
+    /// also records where the members' data is.
+    ///
+    /// @throws OperatorException if automatic repair could not work
+    void check(ClusterSpec desired) throws IOException, InterruptedException {
+        requirePossible(desired);
+        ClusterView view = cluster.observeWithHosts(desired, Cluster.PROBE_TIMEOUT);
+        var _ = MemberHosts.voters(view, cluster.name());
+        for (HostView host : view.hosts()) {
+            NodeView.Obstacles obstacles = host.requireNode().obstacles();
+            Optional<NodeView.Problem> problem = obstacles.otherOwner().or(obstacles::inspection);
+            if (problem.isPresent()) {
+                throw problem.get()
+                        .code()
+                        .error(
+                                "cannot turn on automatic repair: " + problem.get().text(),
+                                problem.get().remedy());
+            }
+        }
+        for (MemberView voter : view.voters()) {
+            if (voter.host().isEmpty()) {
+                throw ExternalSpec.noHostFor(cluster.name(), voter.member().label());
+            }
+        }
+    }
+
+    /// Claims the nodes, and stores the spec. The caller holds the cluster's lock.
+    void apply(ClusterSpec desired) throws IOException, InterruptedException {
+        check(desired);
+        ClaimState claims = cluster.state().claims();
+        // The nodes do not record the claim of a mere adoption.
+        if (!claims.recorded().claim().replaces(Claim.FIRST)) {
+            claims.raise(List.of(), new SecureRandom(), WriterId.hostName());
+        }
+        List<HostClaims.Reply> failed = cluster.hostClaims(desired).claim();
+        if (!failed.isEmpty()) {
+            throw ErrorCode.HOST_UNREACHABLE.error(
+                    "cannot turn on automatic repair: " + failed.getFirst().problem().orElseThrow(),
+                    "The spec is unchanged. Other nodes may have been claimed.",
+                    Remedy.repeat());
+        }
+        cluster.write(desired);
+    }
+
+    public static String result(String cluster) {
+        return "Automatic repair is on for cluster \"%s\", and this manager has claimed its nodes"
+                .formatted(cluster);
+    }
+}

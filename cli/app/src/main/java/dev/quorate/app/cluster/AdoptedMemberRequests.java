@@ -1,0 +1,154 @@
+package dev.quorate.app.cluster;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Subcommand;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.Journal.Operation;
+/// Translates the member commands for an adopted cluster into intents. A new member keeps the name
+// of the old one, so a repeated command is recognized by its node.
+///
+/// @param view includes the nodes
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+record AdoptedMemberRequests(Cluster cluster, ClusterView view) {
+    static AdoptedMemberRequests observe(Cluster cluster) throws IOException, InterruptedException {
+        return new AdoptedMemberRequests(cluster, cluster.observeWithHosts(Cluster.PROBE_TIMEOUT));
+    }
+
+    /// Also accepts a node that has no member, as after an interrupted repair.
+    Intent replace(String member, Optional<String> with) throws IOException {
+        Optional<Intent> unseen = unseenIntent();
+        if (unseen.orElse(null) instanceof Intent.Replace earlier
+                && MemberHosts.sameId(earlier.target(), member)) {
+            return earlier;
+        }
+        HostView host = MemberHosts.host(view, member, cluster.name());
+        if (with.isPresent() && !with.get().equals(host.name())) {
+            throw ErrorCode.USAGE.error(
+                    "--with does not apply to an adopted cluster, whose members are replaced in"
+                            + " place",
+                    Subcommand.MEMBER_REMOVE
+                            .on(cluster.name())
+                            .with(member)
+                            .then(Subcommand.MEMBER_ADD.on(cluster.name()).with(with.get())));
+        }
+        MemberId old = voterOn(host).map(voter -> voter.member().id()).orElse(MemberId.NONE);
+        return unfinishedJoin(host).orElse(new Intent.Replace(old, Optional.of(host.name())));
+    }
+
+    /// @param name empty for the only node that has no voter
+    Intent add(Optional<String> name) throws IOException {
+        Optional<String> resumed =
+                unseenIntent()
+                        .filter(Intent.Reconcile.class::isInstance)
+                        .flatMap(Intent::joiningHost);
+        HostView host = name.or(() -> resumed).map(this::hostToAdd).orElseGet(this::onlyFreeHost);
+        Optional<Intent> unfinished = unfinishedJoin(host);
+        if (voterOn(host).isEmpty()) {
+            return unfinished.orElse(new Intent.Reconcile(Optional.of(host.name())));
+        }
+        return unfinished
+                .filter(Intent.Reconcile.class::isInstance)
+                .orElseThrow(() ->
+                        ErrorCode.HOST_OCCUPIED.error(
+                                "node %s already has a member".formatted(host.name()),
+                                Subcommand.MEMBER_REPLACE
+                                        .on(cluster.name())
+                                        .with(host.name())
+                                        .comment("if its data is lost")));
+    }
+
+    private HostView hostToAdd(String name) {
+        return view.hosts().stream()
+                .filter(host ->
+                        host.name().equals(name) || host.requireNode().member().equals(name))
+                .findFirst()
+                .orElseThrow(() -> ExternalSpec.noHostFor(cluster.name(), name));
+    }
+
+    private HostView onlyFreeHost() {
+        var _ = MemberHosts.voters(view, cluster.name());
+        List<HostView> free =
+                view.hosts().stream().filter(host -> voterOn(host).isEmpty()).toList();
+        if (free.isEmpty()) {
+            throw ExternalSpec.noHostFor(cluster.name(), "a new member");
+        }
+        if (free.size() > 1) {
+            throw ErrorCode.USAGE.error(
+                    "several nodes have no member; name one of them",
+                    Subcommand.MEMBER_ADD.on(cluster.name()).with(free.getFirst().name()));
+        }
+        return free.getFirst();
+    }
+
+    Intent remove(String member, Optional<String> overrideReason) throws IOException {
+        if (unseenIntent().orElse(null) instanceof Intent.Remove earlier
+                && view.member(earlier.target()).isEmpty()) {
+            boolean sameNode =
+                    view.host(member)
+                            .filter(host -> view.memberAt(host.peerUrl()).isEmpty())
+                            .isPresent();
+            if (sameNode || cluster.state().journal().names(earlier.target()).contains(member)) {
+                return earlier;
+            }
+        }
+        MemberView target =
+                view.host(member)
+                        .flatMap(host -> view.memberAt(host.peerUrl()))
+                        .orElseGet(() -> MemberHosts.member(view, member, cluster.name()));
+        return new Intent.Remove(target.member().id(), overrideReason);
+    }
+
+    /// Returns the hosts of all members. Without a member list, every host may have one.
+    List<String> allHosts() {
+        if (view.members().isEmpty()) {
+            return view.hosts().stream().map(HostView::name).toList();
+        }
+        return view.members().stream()
+                .map(seen ->
+                        seen.host()
+                                .orElseThrow(() ->
+                                        ExternalSpec.noHostFor(
+                                                cluster.name(), seen.member().label()))
+                                .name())
+                .toList();
+    }
+
+    private Optional<MemberView> voterOn(HostView host) {
+        return view.memberAt(host.peerUrl()).filter(seen -> !seen.member().learner());
+    }
+
+    /// Returns the interrupted request for this node, unless its new member has failed too.
+    private Optional<Intent> unfinishedJoin(HostView host) throws IOException {
+        if (voterOn(host).filter(voter -> !voter.canRecover()).isPresent()) {
+            return Optional.empty();
+        }
+        return unseenIntent()
+                .filter(intent -> intent.joiningHost().equals(Optional.of(host.name())));
+    }
+
+    /// Returns the last command's request if the user has not seen its end.
+    private Optional<Intent> unseenIntent() throws IOException {
+        return cluster.state().journal().operations().reversed().stream()
+                .filter(Operation::planned)
+                .findFirst()
+                .filter(last ->
+                        !last.closed()
+                                || (last.endedBy().equals(ClusterReconciler.USER) && allHealthy()))
+                .map(Operation::intent);
+    }
+
+    private boolean allHealthy() {
+        return view.members().stream().allMatch(MemberView::healthy);
+    }
+}

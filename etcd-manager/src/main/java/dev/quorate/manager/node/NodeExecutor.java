@@ -1,0 +1,62 @@
+package dev.quorate.manager.node;
+
+import dev.quorate.manager.apply.DatabaseMaintainer;
+import dev.quorate.manager.apply.StepExecutor;
+import dev.quorate.manager.apply.StepOutcome;
+import dev.quorate.manager.apply.StepRunner;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.HostSpec;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.function.Supplier;
+
+/// Executes one step on an adopted cluster. The flags, the binaries and the certificates are the
+/// owner's.
+///
+/// @param nodes not used by the steps that need only etcd's API
+public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> nodes)
+        implements StepRunner {
+    @Override
+    public StepOutcome execute(PlanStep step, ClusterView seen, StepExecutor.LockCheck permission)
+            throws IOException, InterruptedException {
+        var evidence = new HashMap<String, String>();
+        permission.check();
+        switch (step) {
+            case PlanStep.StopMember stop -> nodes.get().stop(host(stop.host(), seen));
+            case PlanStep.QuarantineData quarantine ->
+                    nodes.get()
+                            .quarantine(host(quarantine.host(), seen), quarantine.reason())
+                            .ifPresent(directory -> evidence.put("quarantine", directory));
+            case PlanStep.PrepareHost prepare -> {
+                var header =
+                        new LogHeader(
+                                prepare.id().orElseThrow(),
+                                seen.membership().orElseThrow().clusterId());
+                nodes.get().writeLogHeader(host(prepare.host(), seen), header);
+            }
+            case PlanStep.StartMember start -> nodes.get().start(host(start.host(), seen));
+            case PlanStep.AddLearner _,
+                    PlanStep.PromoteLearner _,
+                    PlanStep.RemoveMember _,
+                    PlanStep.MoveLeader _,
+                    PlanStep.DatabaseStep _ -> {
+                return new DatabaseMaintainer(spec, etcd).execute(step, seen, permission);
+            }
+            case PlanStep.PrepareHostForRestore _,
+                    PlanStep.InstallRestoredData _,
+                    PlanStep.RecordMemberId _,
+                    PlanStep.SetDowngrade _,
+                    PlanStep.CertificateStep _ ->
+                    throw new IllegalArgumentException(step + " is not for an adopted cluster");
+        }
+        return new StepOutcome.Applied(evidence);
+    }
+
+    private static HostSpec host(String name, ClusterView seen) {
+        return seen.host(name).orElseThrow().spec();
+    }
+}

@@ -1,0 +1,248 @@
+package dev.quorate.manager.node;
+
+import dev.quorate.Clock;
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Text;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.node.NodeInspections.Inspection;
+import dev.quorate.manager.node.NodeRecords.Served;
+/// Adds the nodes to what etcd's API shows of an adopted cluster, so that the planner can use the
+// view.
+///
+/// A node has no identity record. Its settings say which member it should run, its log says whose
+// data it has, and [NodeRecords] says what it had before.
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataDiagnosis;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.MemberUrls;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.observe.NodeView;
+import dev.quorate.manager.observe.NodeView.Problem;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+public final class NodeObserver {
+    private static final Duration PROBE_DEADLINE = Duration.ofSeconds(1);
+
+    private final StoredClusterState state;
+    private final Etcd etcd;
+    private final DataDiagnosis diagnosis;
+    private final FanOut fanOut;
+    private final Clock clock;
+    private final NodeInspections inspections;
+
+    public NodeObserver(
+            StoredClusterState state,
+            Etcd etcd,
+            NodeHosts nodes,
+            DataDiagnosis diagnosis,
+            FanOut fanOut,
+            Clock clock) {
+        this.state = state;
+        this.etcd = etcd;
+        this.diagnosis = diagnosis;
+        this.fanOut = fanOut;
+        this.clock = clock;
+        this.inspections = new NodeInspections(nodes, clock);
+    }
+
+    /// Makes the next observation inspect every node, because another process has changed
+    /// something.
+    public void expireInspections() {
+        inspections.expire();
+    }
+
+    /// @param api the view of [dev.quorate.manager.observe.ExternalObserver], just taken
+    public ClusterView addNodes(ClusterView api, ExternalSpec access, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
+
+        NodeRecords records = NodeRecords.file(state).readIfValid().orElse(NodeRecords.NONE);
+        List<Inspection> inspected =
+                fanOut.map(access.hosts(), host -> inspections.of(host, api, purpose));
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        var hosts = new ArrayList<HostView>();
+        var serving = new HashMap<String, Served>();
+        for (int i = 0; i < inspected.size(); i++) {
+            HostSpec host = access.hosts().get(i);
+            Inspection inspection = inspected.get(i);
+            if (inspection.facts().isEmpty()) {
+                hosts.add(uninspected(host, inspection.problem().orElseThrow(), api, records));
+                continue;
+            }
+            NodeFacts facts = inspection.facts().get();
+            Optional<URI> clientUrl = clientUrl(host, facts.settings(), access);
+            var node =
+                    new InspectedNode(
+                            host,
+                            facts,
+                            api,
+                            records.of(host.name()),
+                            separateCluster(facts, clientUrl, api));
+            Optional<Problem> join =
+                    new JoinRequirements(state.name(), host, facts, api)
+                            .firstUnmet(clientUrl.isPresent());
+            var obstacles =
+                    new NodeView.Obstacles(
+                            Optional.empty(),
+                            otherOwner(host, facts),
+                            join,
+                            facts.changing(),
+                            facts.runsKubeadm(),
+                            facts.token().isPresent());
+            hosts.add(diagnosis.mark(node.view(inspection.failure(), obstacles, clock.instant())));
+            node.served().ifPresent(served -> serving.put(host.name(), served));
+        }
+        // A minority of the nodes may be an emptied one that serves alone.
+        if (2 * api.voters().size() > hosts.size()) {
+            remember(records, serving);
+        }
+        return api.withNodes(hosts);
+    }
+
+    private void remember(NodeRecords records, Map<String, Served> serving) throws IOException {
+        Optional<NodeRecords> updated = records.updated(serving, clock.instant());
+        if (updated.isPresent() && state.writable()) {
+            NodeRecords.file(state).write(updated.get(), StateStore.Durability.DEFERRED);
+        }
+    }
+
+    private Optional<Problem> otherOwner(HostSpec host, NodeFacts facts) throws IOException {
+        Optional<String> owner = facts.settings().membershipOwner();
+        if (owner.isPresent()) {
+            return Optional.of(
+                    new Problem(
+                            ErrorCode.NOT_APPLICABLE,
+                            "%s manages the members of cluster \"%s\", according to node %s"
+                                    .formatted(owner.get(), state.name(), host.name()),
+                            Remedy.check("replace the machine with " + owner.get())));
+        }
+        try {
+            state.claims()
+                    .requireAdmitted(
+                            facts
+                                    .token()
+                                    .map(token -> ObservedToken.onHost(host.name(), token))
+                                    .stream()
+                                    .toList());
+            return Optional.empty();
+        } catch (OperatorException refused) {
+            return Optional.of(Problem.of(refused));
+        }
+    }
+
+    /// Credentials for TLS are never sent in plain text, and another node's loopback address leads
+    /// to this machine.
+    private static Optional<URI> clientUrl(
+            HostSpec host, NodeFacts.Settings settings, ExternalSpec access) {
+        String scheme = access.endpoints().getFirst().getScheme();
+        Stream<URI> configured =
+                access.endpoints().stream()
+                        .filter(url -> Endpoint.of(url).address().equals(host.address()));
+        return Stream.concat(MemberUrls.parse(settings.clientUrls()), configured)
+                .filter(url ->
+                        url.getScheme().equals(scheme)
+                                && (host.local() || !MemberUrls.isLoopback(url)))
+                .findFirst();
+    }
+
+    /// Asks a running etcd that does not respond as a member of the cluster for its own member
+    /// list.
+    private Optional<NodeView.Separate> separateCluster(
+            NodeFacts facts, Optional<URI> clientUrl, ClusterView api) throws InterruptedException {
+        boolean responds =
+                api.memberAt(facts.settings().peerUrl()).flatMap(MemberView::answered).isPresent();
+        if (responds
+                || facts.service().processAge().isEmpty()
+                || clientUrl.isEmpty()
+                || api.membership().isEmpty()) {
+            return Optional.empty();
+        }
+        Endpoint endpoint = Endpoint.of(clientUrl.get());
+        EndpointProbe probe = etcd.probe(endpoint, PROBE_DEADLINE);
+        if (probe.status().isEmpty() || !probe.linearizable()) {
+            return Optional.empty();
+        }
+        EndpointProbe.Status status = probe.status().get();
+        try {
+            MemberList own = etcd.members(endpoint, true, PROBE_DEADLINE);
+            long shared =
+                    own.members().stream()
+                            .filter(member -> api.member(member.id()).isPresent())
+                            .count();
+            if (own.clusterId() == api.membership().get().clusterId()
+                    && 2 * shared > api.voters().size()) {
+                // The member has only just become healthy.
+                return Optional.empty();
+            }
+            return Optional.of(
+                    new NodeView.Separate(
+                            own.members().size(), status.appliedIndex(), status.revision()));
+        } catch (EtcdException _) {
+            return Optional.empty();
+        }
+    }
+
+    private static HostView uninspected(
+            HostSpec host, Problem problem, ClusterView api, NodeRecords records) {
+        Optional<MemberView> member =
+                records.of(host.name())
+                        .flatMap(served -> api.memberAt(served.peerUrl()))
+                        .or(() ->
+                                api.members().stream()
+                                        .filter(seen -> resembles(host, seen.member()))
+                                        .findFirst());
+        var node =
+                new NodeView(
+                        member.map(seen -> seen.member().label()).orElse(host.name()),
+                        member.map(seen -> seen.member().peerUrls().getFirst()).orElse(""),
+                        Optional.empty(),
+                        NodeView.Activity.UNKNOWN,
+                        NodeView.Contents.NONE,
+                        new NodeView.Obstacles(
+                                Optional.of(problem),
+                                Optional.empty(),
+                                Optional.empty(),
+                                false,
+                                false,
+                                false));
+        return new HostView(
+                        host,
+                        false,
+                        Optional.empty(),
+                        Optional.empty(),
+                        HostView.Data.NONE,
+                        Optional.of(new HostView.ExitCause(false, false, problem.text())),
+                        InspectedNode.probeOf(member))
+                .withNode(node);
+    }
+
+    private static boolean resembles(HostSpec host, Membership.Member member) {
+        String authority = "//" + Text.host(host.address()) + ":";
+        return member.name().equals(host.name())
+                || member.peerUrls().stream().anyMatch(url -> url.contains(authority));
+    }
+}

@@ -1,0 +1,58 @@
+package dev.quorate.manager.node;
+
+import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// What Quorate has last seen on each node while its member served. Without it, a missing mount
+/// looks like lost data, and the data that etcd creates after a loss looks like the member's own.
+///
+/// @param nodes by host name
+public record NodeRecords(int format, Instant at, Map<String, Served> nodes) {
+    static final NodeRecords NONE = new NodeRecords(1, Instant.EPOCH, Map.of());
+
+    private static final Duration WRITE_INTERVAL = Duration.ofSeconds(10);
+
+    public NodeRecords {
+        nodes = Map.copyOf(nodes);
+    }
+
+    /// @param mounts the mount points, which unlike device numbers outlast a reboot
+    /// @param appliedIndex the last and not the highest one, because a restore keeps the member IDs
+    public record Served(MemberId member, String peerUrl, List<String> mounts, long appliedIndex) {
+        private boolean samePlaceAs(Served other) {
+            return member.equals(other.member)
+                    && peerUrl.equals(other.peerUrl)
+                    && mounts.equals(other.mounts);
+        }
+    }
+
+    static StateRecord<NodeRecords> file(StoredClusterState state) {
+        return state.record("nodes.json", NodeRecords.class);
+    }
+
+    Optional<Served> of(String host) {
+        return Optional.ofNullable(nodes.get(host));
+    }
+
+    /// Returns the records with new observations, if those are worth a write.
+    Optional<NodeRecords> updated(Map<String, Served> seen, Instant now) {
+        var all = new HashMap<>(nodes);
+        all.putAll(seen);
+        boolean moved =
+                seen.entrySet().stream()
+                        .anyMatch(entry ->
+                                of(entry.getKey()).filter(entry.getValue()::samePlaceAs).isEmpty());
+        boolean due =
+                !all.equals(nodes)
+                        && Duration.between(at, now).abs().compareTo(WRITE_INTERVAL) >= 0;
+        return moved || due ? Optional.of(new NodeRecords(format, now, all)) : Optional.empty();
+    }
+}

@@ -1,0 +1,93 @@
+package dev.quorate.manager.observe;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.manager.spec.value.EtcdVersion;
+
+import java.util.Optional;
+
+/// What is known about a node of an adopted cluster, beyond the [HostView] that every host has.
+///
+/// @param member the name that the owner's settings give the member
+/// @param peerUrl empty if the node cannot be inspected and matches no member
+/// @param setup empty if the node cannot be inspected
+public record NodeView(
+        String member,
+        String peerUrl,
+        Optional<Setup> setup,
+        Activity activity,
+        Contents contents,
+        Obstacles obstacles) {
+    /// Whether systemd or the kubelet runs etcd.
+    public enum Activity {
+        /// etcd runs, or is restarted each time that it exits.
+        RUNNING,
+        /// etcd has exited with an error, and systemd has given up.
+        FAILED,
+        /// The owner has stopped etcd.
+        STOPPED,
+        /// A stop or a start by Quorate was interrupted or undone. etcd may run.
+        PARTLY_BLOCKED,
+        /// Quorate has stopped etcd, and nothing starts it, not even a reboot.
+        BLOCKED,
+        /// The node cannot be inspected.
+        UNKNOWN
+    }
+
+    /// How the owner runs etcd.
+    ///
+    /// @param version of the binary or the image, which a running process may not have yet
+    /// @param staticPod whether the kubelet runs etcd
+    /// @param runsApi whether the kubelet also runs an API server
+    public record Setup(EtcdVersion version, String dataDir, boolean staticPod, boolean runsApi) {}
+
+    /// What the node's data is, compared with what Quorate has seen there before.
+    ///
+    /// @param recorded whether Quorate has seen the current member serve from this node
+    /// @param emptied whether etcd has created new data after the member's data was lost
+    /// @param reachedIndex a Raft index that this data is known to have reached
+    /// @param separate present if the node serves a cluster of its own
+    public record Contents(
+            boolean recorded, boolean emptied, long reachedIndex, Optional<Separate> separate) {
+        public static final Contents NONE = new Contents(false, false, 0, Optional.empty());
+    }
+
+    /// A cluster that has its own quorum.
+    public record Separate(int members, long appliedIndex, long revision) {}
+
+    /// @param inspection why the node cannot be inspected
+    /// @param otherOwner why this manager must not change the cluster's members
+    /// @param join why a new member would fail on this node
+    /// @param changing whether a script of Quorate is still running there, perhaps for a killed
+    ///   command
+    /// @param claimed whether a manager has claimed the node
+    public record Obstacles(
+            Optional<Problem> inspection,
+            Optional<Problem> otherOwner,
+            Optional<Problem> join,
+            boolean changing,
+            boolean runsKubeadm,
+            boolean claimed) {}
+
+    /// An error as a value.
+    public record Problem(ErrorCode code, String text, Remedy remedy) {
+        public static Problem of(OperatorException error) {
+            return new Problem(error.code(), error.problem(), error.remedy());
+        }
+    }
+
+    public boolean blocked() {
+        return activity == Activity.BLOCKED;
+    }
+
+    /// Returns whether Quorate has begun to block etcd, and has not finished to unblock it.
+    public boolean hasBlock() {
+        return blocked() || activity == Activity.PARTLY_BLOCKED;
+    }
+
+    /// Returns the node after a start or a stop, for a preview.
+    public NodeView after(Activity next) {
+        return new NodeView(member, peerUrl, setup, next, Contents.NONE, obstacles);
+    }
+}

@@ -1,0 +1,203 @@
+package dev.quorate.manager.plan;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.Text;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.NodeView;
+import dev.quorate.manager.plan.model.Decision;
+import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanResult;
+import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// Plans the operations on an adopted cluster. The owner decides its size and restarts its members,
+/// so an operation changes only the members that it names.
+record AdoptedPlanner(PlanContext context) {
+    PlanResult plan() {
+        Decision next =
+                checks().otherOwner()
+                        .map(Decision.class::cast)
+                        .or(checks()::awaitScripts)
+                        .orElseGet(this::decide);
+        return next instanceof Decision.Proceed
+                ? PlanResult.only(next)
+                : PlanResult.clearingOthers(next);
+    }
+
+    private NodeChecks checks() {
+        return new NodeChecks(context);
+    }
+
+    private Decision decide() {
+        var processes = new ProcessPlanner(context);
+        return switch (context.operation().intent()) {
+            case Intent.Repair _ -> withQuorum(new NodeRepairPolicy(context)::decide);
+            case Intent.Replace replace ->
+                    withQuorum(() -> rejoin(replace.target(), "the member is being replaced"));
+            case Intent.Reconcile _ ->
+                    withQuorum(() -> rejoin(MemberId.NONE, "the node is not a member"));
+            case Intent.Remove remove -> withQuorum(() -> remove(remove));
+            case Intent.Promote(var learner) -> withQuorum(() -> promote(learner));
+            case Intent.MoveLeader _ ->
+                    withQuorum(() -> new ReconcilePlanner(context).moveLeader().orElseThrow());
+            case Intent.Defragment defragment -> new DefragPlanner(context, defragment).decide();
+            case Intent.Start(var hosts) ->
+                    unusable(hosts)
+                            .or(() -> unblock(hosts))
+                            .orElseGet(() -> processes.start(hosts));
+            case Intent.Stop(var hosts, var accepted) ->
+                    unusable(hosts).orElseGet(() -> processes.stop(hosts, accepted));
+            case Intent.Restart(var hosts, var accepted) ->
+                    unusable(hosts)
+                            .or(() -> unblock(hosts))
+                            .orElseGet(() -> processes.restart(hosts, accepted));
+            case Intent.Create _,
+                    Intent.Restore _,
+                    Intent.Rollout _,
+                    Intent.RotateCa _,
+                    Intent.Renew _,
+                    Intent.Destroy _ ->
+                    NodeChecks.refusal(
+                            NodeView.Problem.of(
+                                    context.spec()
+                                            .requireExternal()
+                                            .notManaged(context.spec().name())));
+        };
+    }
+
+    private Decision withQuorum(Supplier<Decision> next) {
+        return checks().noQuorum()
+                .or(checks()::minority)
+                .map(context::refuseOrWait)
+                .orElseGet(next);
+    }
+
+    private Decision rejoin(MemberId old, String reason) {
+        Optional<HostView> host =
+                context.operation().intent().joiningHost().flatMap(context.view()::host);
+        if (host.isEmpty()) {
+            return checks().notInSpec("the new member");
+        }
+        return new RejoinPlanner(context, host.get(), old).decide(reason);
+    }
+
+    private Stream<HostView> named(List<String> hosts) {
+        return hosts.stream().flatMap(name -> context.view().host(name).stream());
+    }
+
+    private Optional<Decision> unusable(List<String> hosts) {
+        for (HostView host : named(hosts).toList()) {
+            Optional<Refuse> problem = NodeChecks.uninspected(host);
+            if (problem.isPresent() && context.operation().intent() instanceof Intent.Stop) {
+                return Optional.of(
+                        new Refuse(
+                                problem.get().code(),
+                                problem.get().problem(),
+                                problem.get().remedy().or(stopCommand("node " + host.name()))));
+            }
+            if (problem.isPresent()) {
+                return problem.map(context::refuseOrWait);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Completes an interrupted start or stop. The member runs, but might not after its next exit.
+    private Optional<Decision> unblock(List<String> hosts) {
+        return named(hosts)
+                .filter(host -> host.requireNode().hasBlock() && host.answered().isPresent())
+                .findFirst()
+                .map(host -> context.resume(host, "an earlier stop is still in effect"));
+    }
+
+    private Decision promote(MemberId id) {
+        Optional<MemberView> member = context.view().member(id);
+        if (member.isEmpty()) {
+            return new Refuse(
+                    ErrorCode.NO_SUCH_MEMBER,
+                    "learner %s was removed".formatted(id),
+                    Subcommand.MEMBER_LIST.on(context.spec().name()));
+        }
+        if (!member.get().member().learner()) {
+            return new Converged(
+                    "the cluster has " + Text.count(context.view().voters().size(), "voter"));
+        }
+        var learners = new LearnerPlanner(context);
+        if (member.get().answered().isEmpty()) {
+            return learners.remove(member.get(), "it does not respond");
+        }
+        return learners.promote(member.get());
+    }
+
+    /// Leaves the data in place. With the log of a removed member, etcd exits if it is ever
+    /// unblocked.
+    private Decision remove(Intent.Remove request) {
+        Optional<MemberView> found = context.view().member(request.target());
+        if (found.isEmpty()) {
+            return new Converged(context.healthyVoters());
+        }
+        MemberView member = found.get();
+        var step = new PlanStep.RemoveMember(request.target(), member.member().label());
+        String reason = "requested by the operator";
+        if (member.isUnstartedLearner()) {
+            return context.guard().check(step, reason);
+        }
+        Optional<HostView> host = member.host().filter(HostView::reachable);
+        if (host.isPresent()) {
+            return checks().mismatch(host.get())
+                    .or(() -> checks().ahead(host.get()))
+                    .map(context::refuseOrWait)
+                    .or(() -> context.yieldLeadership(member, reason))
+                    .orElseGet(() -> context.guard().check(step, reason));
+        }
+        Decision removal =
+                context.guard()
+                        .checkQuorum(
+                                step,
+                                "the operator has confirmed that etcd cannot start on its node");
+        if (removal instanceof Refuse) {
+            return removal;
+        }
+        if (request.unstoppedOverride().isEmpty()) {
+            return cannotStop(member);
+        }
+        return context.yieldLeadership(member, reason).orElse(removal);
+    }
+
+    private Refuse cannotStop(MemberView member) {
+        String name = member.member().label();
+        String cause =
+                member.host()
+                        .map(HostView::inspectionError)
+                        .orElse("Quorate has no access to its node");
+        Remedy override =
+                Subcommand.MEMBER_REMOVE
+                        .on(context.spec().name())
+                        .with(name, "--override", Intent.Remove.OVERRIDE, "--reason", "REASON")
+                        .comment("once etcd is stopped there, or the node is off for good");
+        return new Refuse(
+                ErrorCode.UNSAFE,
+                "cannot stop %s before its removal: %s; a crash-looping member looks dead, and can start an empty cluster once it is removed"
+                        .formatted(name, cause),
+                stopCommand("the node of " + name).then(override));
+    }
+
+    private Remedy stopCommand(String place) {
+        ExternalSpec access = context.spec().requireExternal();
+        if (!access.restorableOnHosts()) {
+            return Remedy.check("stop etcd on %s, and keep it from starting".formatted(place));
+        }
+        return Remedy.shell("sudo " + access.stopCommand()).comment("on " + place);
+    }
+}

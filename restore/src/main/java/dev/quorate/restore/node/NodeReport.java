@@ -1,0 +1,115 @@
+package dev.quorate.restore.node;
+
+import dev.quorate.manager.host.DataFiles;
+import dev.quorate.manager.host.FailureClassifier;
+import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.WalReader;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.node.LogHeader;
+import dev.quorate.manager.node.NodeFacts;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.NodeView;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+/// Interprets the output of `inspect_member` in `member.sh`.
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
+
+record NodeReport(Map<String, String> values) {
+    /// A Raft snapshot is named after its term and its index.
+    private static final Pattern SNAPSHOT =
+            Pattern.compile("snap/0([0-9a-f]{15})-0([0-9a-f]{15})\\.snap");
+
+    /// `etcdutl` writes its snapshot in term 1, and a cluster elects its first leader in term 2.
+    private static final long RESTORED_TERM = 1;
+
+    private static final int LOG_START_BYTES = 1 << 20;
+
+    static NodeReport parse(String output) {
+        var values = new HashMap<String, String>();
+        output.lines()
+                .map(line -> line.split("=", 2))
+                .filter(pair -> pair.length == 2)
+                .forEach(pair -> values.putIfAbsent(pair[0], pair[1]));
+        return new NodeReport(values);
+    }
+
+    /// @throws IOException if the output is malformed
+    NodeFacts facts(NodeFacts.Settings settings) throws IOException {
+        try {
+            DataFiles files = DataFiles.parse(ExternalNode.decoded(value("files")));
+            return new NodeFacts(
+                    settings,
+                    service(),
+                    storage(files),
+                    log(files),
+                    FencingToken.parse(value("token")),
+                    values.containsKey("changing"),
+                    values.containsKey("kubeadm"));
+        } catch (IllegalArgumentException malformed) {
+            throw new IOException("the output of the script is malformed", malformed);
+        }
+    }
+
+    private NodeFacts.Service service() {
+        Optional<Duration> age = Optional.empty();
+        if (!value("age").isEmpty()) {
+            age = Optional.of(Duration.ofMillis(Long.parseLong(value("age"))));
+        }
+        List<String> lastRun = HostFacts.logLines(ExternalNode.decoded(value("log")));
+        return new NodeFacts.Service(
+                NodeView.Activity.valueOf(value("activity")),
+                age,
+                FailureClassifier.classify(lastRun));
+    }
+
+    private NodeFacts.Storage storage(DataFiles files) {
+        return new NodeFacts.Storage(
+                HostView.Data.valueOf(value("data")),
+                files,
+                Stream.of(value("dataMount"), value("logMount")).distinct().toList(),
+                Long.parseLong(value("dataFree")),
+                Long.parseLong(value("logFree")),
+                !values.containsKey("readOnly"));
+    }
+
+    private NodeFacts.Log log(DataFiles files) throws IOException {
+        long snapshotIndex = 0;
+        boolean restored = false;
+        for (String file : files.versions().keySet()) {
+            Matcher name = SNAPSHOT.matcher(file);
+            if (name.matches()) {
+                restored |= Long.parseLong(name.group(1), 16) == RESTORED_TERM;
+                snapshotIndex = Math.max(snapshotIndex, Long.parseLong(name.group(2), 16));
+            }
+        }
+        OptionalLong lastIndex = OptionalLong.empty();
+        if (values.containsKey("logStart")
+                && files.versions().containsKey("wal/" + LogHeader.SEGMENT)) {
+            try (var start = new GZIPInputStream(new ByteArrayInputStream(bytes("logStart")))) {
+                lastIndex = WalReader.lastIndexOfShortLog(start.readNBytes(LOG_START_BYTES));
+            }
+        }
+        return new NodeFacts.Log(
+                WalReader.writer(bytes("head")), lastIndex, snapshotIndex, restored);
+    }
+
+    private String value(String key) {
+        return values.getOrDefault(key, "");
+    }
+
+    private byte[] bytes(String key) {
+        return Base64.getDecoder().decode(value(key));
+    }
+}
