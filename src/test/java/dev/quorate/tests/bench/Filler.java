@@ -73,29 +73,32 @@ final class Filler {
     private Filler() {}
 
     public static void main(String[] arguments) throws Exception {
-        var pods = arguments[1].equals("pods");
-        var shortened = arguments[1].equals("short");
+        try (var writes = PodWrites.fromEnvironment()) {
+            fill(writes, Long.parseLong(arguments[0]), arguments[1]);
+        }
+    }
+
+    static void fill(PodWrites writes, long mebibytes, String kind) throws Exception {
+        var pods = kind.equals("pods");
+        var shortened = kind.equals("short");
         var length = shortened ? SHORT_BYTES : WORDS_BYTES;
         var fileBytes = pods ? POD_FILE_BYTES : shortened ? SHORT_FILE_BYTES : WORDS_FILE_BYTES;
-        var count = (Long.parseLong(arguments[0]) << 20) / fileBytes;
-        try (var writes = PodWrites.fromEnvironment()) {
-            for (long first = 0; first < count; first += PodWrites.OPERATIONS) {
-                var puts = new ArrayList<Op>();
-                for (var number = first; number < first + PodWrites.OPERATIONS; number++) {
-                    var key =
-                            "/registry/objects/team-%03d/object-%07d"
-                                    .formatted(number % 100, number);
-                    puts.add(
-                            Op.put(
-                                    PodWrites.bytes(key),
-                                    PodWrites.bytes(pods ? pod(number) : words(number, length)),
-                                    PutOption.DEFAULT));
-                }
-                writes.commit(puts);
+        var count = (mebibytes << 20) / fileBytes;
+
+        for (long first = 0; first < count; first += PodWrites.OPERATIONS) {
+            var puts = new ArrayList<Op>();
+            for (var number = first; number < first + PodWrites.OPERATIONS; number++) {
+                var key = "/registry/objects/team-%03d/object-%07d".formatted(number % 100, number);
+                puts.add(
+                        Op.put(
+                                PodWrites.bytes(key),
+                                PodWrites.bytes(pods ? pod(number) : words(number, length)),
+                                PutOption.DEFAULT));
             }
-            if (!pods) {
-                writes.transactions(PodWrites.HOT_KEYS / PodWrites.OPERATIONS);
-            }
+            writes.commit(puts);
+        }
+        if (!pods) {
+            writes.transactions(PodWrites.HOT_KEYS / PodWrites.OPERATIONS);
         }
     }
 

@@ -33,7 +33,9 @@ public final class SystemdEtcd implements AutoCloseable {
         KUBESPRAY("etcd.service", "/var/lib/etcd"),
         /// An instance of a template, with `--config-file`, a relative data directory and a
         /// separate log.
-        YAML("store@main.service", "/var/lib/store/main");
+        YAML("store@main.service", "/var/lib/store/main"),
+        /// Like [#YAML], with client certificates.
+        YAML_TLS("store@main.service", "/var/lib/store/main");
 
         public final String unit;
         public final String data;
@@ -41,6 +43,10 @@ public final class SystemdEtcd implements AutoCloseable {
         Style(String unit, String data) {
             this.unit = unit;
             this.data = data;
+        }
+
+        boolean usesTls() {
+            return this == KUBESPRAY || this == YAML_TLS;
         }
     }
 
@@ -61,7 +67,7 @@ public final class SystemdEtcd implements AutoCloseable {
         var binaries = AdoptedRelease.binaries(version).directory();
         var etcd = new SystemdEtcd(TestHosts.start(3), style);
         try {
-            var certificates = style == Style.KUBESPRAY ? etcd.certificates() : "";
+            var certificates = style.usesTls() ? etcd.certificates() : "";
             etcd.nodes().parallelStream()
                     .forEach(node -> etcd.install(node, binaries, certificates));
             etcd.nodes()
@@ -126,10 +132,12 @@ public final class SystemdEtcd implements AutoCloseable {
                         + "Type=notify\n"
                         + "Restart=always\n"
                         + "RestartSec=10s\n";
-        if (style == Style.KUBESPRAY) {
+        if (style.usesTls()) {
             node.succeed(
                     "mkdir -p %1$s; echo %2$s | base64 -d | tar -xz -C %1$s"
                             .formatted(SSL, certificates));
+        }
+        if (style == Style.KUBESPRAY) {
             flags.put("data-dir", style.data);
             for (var side : List.of("", "peer-")) {
                 flags.put(side + "trusted-ca-file", SSL + "/ca.pem");
@@ -149,6 +157,14 @@ public final class SystemdEtcd implements AutoCloseable {
             flags.put("data-dir", "main");
             flags.put("wal-dir", "/srv/log/wal");
             node.succeed("useradd -r store; install -d -o store /var/lib/store /srv/log");
+            if (style.usesTls()) {
+                node.succeed("chown -R store " + SSL);
+                var files =
+                        "{trusted-ca-file: %1$s/ca.pem, cert-file: %1$s/member-%2$s.pem, key-file: %1$s/member-%2$s-key.pem, client-cert-auth: true}"
+                                .formatted(SSL, node.name());
+                flags.put("client-transport-security", files);
+                flags.put("peer-transport-security", files);
+            }
             append(
                     node,
                     "/etc/main.yaml",
@@ -184,8 +200,7 @@ public final class SystemdEtcd implements AutoCloseable {
     }
 
     public String url(TestHost node, int port) {
-        return "%s://%s:%d"
-                .formatted(style == Style.KUBESPRAY ? "https" : "http", node.address(), port);
+        return "%s://%s:%d".formatted(style.usesTls() ? "https" : "http", node.address(), port);
     }
 
     public Style style() {
@@ -205,10 +220,7 @@ public final class SystemdEtcd implements AutoCloseable {
         var tls =
                 " --cacert %1$s/ca.pem --cert %1$s/admin-h1.pem --key %1$s/admin-h1-key.pem"
                         .formatted(SSL);
-        return "etcdctl --endpoints "
-                + url(node, 2379)
-                + (style == Style.KUBESPRAY ? tls : "")
-                + " ";
+        return "etcdctl --endpoints " + url(node, 2379) + (style.usesTls() ? tls : "") + " ";
     }
 
     public void awaitHealthy(TestHost node) {
@@ -236,21 +248,23 @@ public final class SystemdEtcd implements AutoCloseable {
     }
 
     /// Adopts the cluster as `prod` through discovery over SSH.
-    public CommandRun adopt(Quorate quorate) {
+    public CommandRun adopt(Quorate quorate, String... options) {
         var targets =
                 nodes().stream()
                         .map(node -> TestHosts.USER + "@" + node.address())
                         .collect(Collectors.joining(","));
         quorate.succeed("host", "trust", "--yes", "--ssh", targets);
-        return quorate.succeed(
-                "cluster",
-                "adopt",
-                "prod",
-                "--yes",
-                "--ssh",
-                targets,
-                "--ssh-key",
-                hosts.identityFile().toString());
+        var command =
+                Stream.of(
+                        "cluster",
+                        "adopt",
+                        "prod",
+                        "--yes",
+                        "--ssh",
+                        targets,
+                        "--ssh-key",
+                        hosts.identityFile().toString());
+        return quorate.succeed(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
     }
 
     @Override

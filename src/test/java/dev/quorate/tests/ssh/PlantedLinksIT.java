@@ -127,6 +127,31 @@ class PlantedLinksIT {
     }
 
     @Test
+    void memberRepairFollowsNoLink() throws Exception {
+        var script =
+                TOKEN
+                        + script("claim.sh", "node.sh", "member.sh")
+                        + "activity() { echo BLOCKED; }; etcd_pid() { :; }; last_run() { :; };"
+                        + " restart_clients() { :; }\n"
+                        + CALL;
+        var calls =
+                """
+                node() { run $DATA "$LOG" nobody: "$@"; }
+                LOG=$WAL
+                node inspect_member etcd | grep -x data=PRESENT
+                node quarantine_member etcd quarantine-a
+                node write_header etcd 0.wal 4 bmV3Cg==
+                expect setpriv --reuid nobody grep -x new $WAL/0.wal
+                expect grep -x old $DATA/quarantine-a/member/quorate-wal/0.wal
+                LOG=
+                node write_header etcd 0.wal 4 bmV3Cg==
+                expect setpriv --reuid nobody grep -x new $DATA/member/wal/0.wal
+                """;
+
+        assertThat(followedLinks(script, calls)).isEmpty();
+    }
+
+    @Test
     void newDataDirectoryCannotBeReplacedWithALink() throws Exception {
         var calls =
                 """
