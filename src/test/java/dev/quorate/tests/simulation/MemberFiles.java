@@ -125,7 +125,7 @@ final class MemberFiles {
                     log,
                     new Message.Writer()
                             .number(1, record.getKey())
-                            .number(2, checksum.getValue())
+                            .always(2, checksum.getValue())
                             .bytes(3, data)
                             .toArray());
         }

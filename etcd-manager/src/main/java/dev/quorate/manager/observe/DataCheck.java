@@ -29,6 +29,8 @@ public record DataCheck(DataFiles files, Optional<Finding> finding) {
     /// Returns whether the files that this result depends on are unchanged.
     boolean appliesTo(DataFiles current) {
         String prefix = finding.map(Finding::scope).orElse(Scope.ALL).prefix;
-        return files.startingWith(prefix).equals(current.startingWith(prefix));
+        DataFiles evidence = files.startingWith(prefix);
+// A result about files that were not listed would never expire.
+return !evidence.equals(DataFiles.NONE) && evidence.equals(current.startingWith(prefix));
     }
 }

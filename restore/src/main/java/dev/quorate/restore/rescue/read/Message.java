@@ -105,7 +105,7 @@ public final class Message {
             return value == 0 ? this : always(field, value);
         }
 
-        Writer always(int field, long value) {
+        public Writer always(int field, long value) {
             return varint((long) field << 3).varint(value);
         }
 
