@@ -50,7 +50,7 @@ groups:
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
       - alert: QuorateBackupsDiverged
-        expr: quorate_cluster_condition{reason=~"HistoryForked|MinorityServing|ArchiveMismatch|SplitBrain"} == 1
+        expr: quorate_cluster_condition{reason=~"HistoryForked|MinorityServing|ArchiveMismatch|SplitBrain|SeparateCluster"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The backups of {{ $labels.cluster }} contradict each other or the cluster."

@@ -105,12 +105,29 @@ public sealed interface CertificateStatus {
         try {
             // Unlike Quorate's own files, this one may also contain the key.
             var certificate = PemFile.anyCertificates(file).getFirst();
-            return Optional.of(
-                    usable(Kind.CLIENT, ClusterPki.OWN_CLIENT, certificate, certificate, now));
+            return Optional.of(ofExternal(Kind.CLIENT, ClusterPki.OWN_CLIENT, certificate, now));
         } catch (OperatorException _) {
             // The failed connection reports the problem.
             return Optional.empty();
         }
+    }
+
+    /// Returns the status of a certificate that Quorate did not issue. It is due in the last tenth
+    /// of its lifetime. Owners renew earlier: kubeadm's certificates last a year, and k3s renews
+    /// its own 90 days before they expire.
+    static Usable ofExternal(Kind kind, String owner, X509Certificate certificate, Instant now) {
+        Instant start = certificate.getNotBefore().toInstant();
+        Instant end = certificate.getNotAfter().toInstant();
+        Instant due = end.minus(Duration.between(start, end).dividedBy(10));
+        return new Usable(
+                kind,
+                owner,
+                SerialNumbers.of(certificate),
+                start,
+                end,
+                alternativeNames(certificate),
+                Duration.between(now, end),
+                now.isBefore(due) ? RenewalPolicy.Verdict.FRESH : RenewalPolicy.Verdict.DUE);
     }
 
     private static Optional<Usable> withoutKey(Kind kind, String owner, Path file, Instant now)

@@ -264,7 +264,6 @@ class AdoptionIT {
                             "member restart",
                             "member logs m1",
                             "member quarantine list",
-                            "certs status",
                             "certs renew")) {
                 quorate.run((command + " -c prod").split(" "))
                         .expectRefusal(6, "is adopted", "k3s");

@@ -13,8 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
-/// Tests the status of an external cluster whose certificates are outside their validity.
+/// Tests the status of an external cluster whose certificates expire soon or are outside their
+/// validity.
 class ExternalCertificatesIT {
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
@@ -43,6 +45,46 @@ class ExternalCertificatesIT {
 
             etcd.renewCertificates();
             prod.status().expect(0);
+        }
+    }
+
+    @Test
+    void warnsBeforeServerAndPeerCertificatesExpire(@TempDir Path directory) throws Exception {
+        var old = Instant.now().minus(Duration.ofDays(363));
+        try (var etcd = ExternalEtcd.startWithPeerTls("3.6.16", directory.resolve("etcd"), 1)) {
+            var prod = new AdoptedCluster(quorate, etcd, directory, "--installation=kubeadm");
+            assertThat(
+                            quorate.succeed("certs", "status", "-o", "json")
+                                    .json()
+                                    .findValuesAsString("kind"))
+                    .containsExactly("PEER", "SERVER", "CLIENT");
+
+            for (String kind : List.of("server", "peer")) {
+                String renew =
+                        "sudo kubeadm certs renew etcd-%s  # on the node of m1".formatted(kind);
+                etcd.renewCertificates();
+                etcd.issue(kind, "etcd", Instant.now().minus(Duration.ofDays(400)));
+                assertThat(prod.conditions()).contains("CertificateInvalid");
+                assertThat(quorate.run("certs", "status").expect(4).err())
+                        .containsIgnoringWhitespaces("expired at", "renew etcd-" + kind);
+
+                etcd.issue(kind, "etcd", old);
+                var status = prod.status().expect(0);
+                assertThat(status.out())
+                        .contains("the %s certificate of m1 expires at".formatted(kind));
+                assertThat(status.err()).contains(renew);
+                assertThat(quorate.run("certs", "status").expect(3).err()).contains(renew);
+            }
+
+            prod.startDaemon();
+            AdoptedCluster.await(
+                    "the daemon's warning",
+                    prod::metrics,
+                    text ->
+                            text.matches("(?s).*reason=\"CertificateExpiring\"\\S* 1.*")
+                                    && text.contains("owner=\"m1\",usage=\"peer\""));
+            etcd.renewCertificates();
+            assertThat(prod.conditions()).doesNotContain("CertificateExpiring");
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 import dev.quorate.tests.fixture.ManagedCluster;
@@ -31,7 +32,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests that `cluster status` does not mistake a load balancer, a proxy or a refusal for an
-/// outage.
+/// outage, and that it notices real faults.
 class ExternalStatusIT {
     private static final String VERSION = "3.6.16";
 
@@ -134,6 +135,96 @@ class ExternalStatusIT {
             } finally {
                 proxy.destroyForcibly().waitFor();
             }
+        }
+    }
+
+    @Test
+    void removedNodeThatBootstrapsAnEmptyClusterIsCritical() throws Exception {
+        try (var etcd =
+                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
+            etcd.addMember();
+            etcd.addMember();
+            etcd.etcdctl("put", "key", "value");
+            adopt(List.of("--endpoints=" + etcd.member(2).clientUrl(), "--installation=kubeadm"))
+                    .expect(0);
+            assertThat(quorate.succeed("certs", "status").err()).contains("does not use TLS");
+            var first = etcd.member(1);
+
+            etcd.removeMember(first);
+            assertThat(status().expect(3).out()).contains("2 voters on 3 known nodes");
+
+            Directories.delete(first.dataDirectory());
+            // Like kubeadm's first node, it names only itself in --initial-cluster.
+            first.start();
+            try {
+                var split =
+                        AdoptedCluster.await(
+                                "the separate cluster", this::status, run -> run.exitCode() == 4);
+
+                assertThat(split.out())
+                        .contains(first.clientUrl() + " serves a separate cluster", "2/2 healthy");
+                assertThat(split.err()).contains("mv /etc/kubernetes/manifests/");
+            } finally {
+                first.kill();
+            }
+
+            etcd.addMember();
+            status().expect(0);
+        }
+    }
+
+    @Test
+    void namesALearnerThatBlocksKubeadmJoin() throws Exception {
+        try (var etcd =
+                ExternalEtcd.start(VERSION, directory.resolve("etcd"), 1, Transport.PLAIN)) {
+            adopt(List.of("--endpoints=" + etcd.member(1).clientUrl(), "--installation=kubeadm"))
+                    .expect(0);
+
+            etcd.etcdctl(
+                    "member",
+                    "add",
+                    "stuck",
+                    "--learner",
+                    "--peer-urls=http://127.0.0.1:" + TestPorts.free());
+
+            var status = status().expect(3);
+
+            assertThat(status.out()).containsIgnoringWhitespaces("would block kubeadm join");
+            assertThat(status.err())
+                    .containsSubsequence("etcd is stopped", "quorate member remove ");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void noticesADeadMemberThatAdvertisesOnlyLoopback(boolean tls) throws Exception {
+        Path data = directory.resolve("etcd");
+        try (var etcd =
+                tls
+                        ? ExternalEtcd.startWithPeerTls(VERSION, data, 3)
+                        : ExternalEtcd.start(VERSION, data, 3, Transport.PLAIN)) {
+            // As with k0s, every member's client URL leads to the local member.
+            etcd.restartWith("--advertise-client-urls=" + etcd.member(1).clientUrl());
+            var flags = new ArrayList<>(etcd.adoptFlags());
+            flags.set(0, "--endpoints=" + etcd.member(1).clientUrl());
+            adopt(flags).expect(0);
+            assertThat(ManagedCluster.each(status("json").expect(0).json(), "state"))
+                    .containsExactly("HEALTHY", "UNKNOWN", "UNKNOWN");
+
+            etcd.member(3).freeze();
+            AdoptedCluster.await(
+                    "the frozen member",
+                    () -> status().out(),
+                    out -> out.contains("DEGRADED: m3 is unreachable"));
+
+            etcd.member(3).kill();
+            assertThat(status().expect(3).err())
+                    .containsIgnoringWhitespaces(
+                            "its peer URL does not respond", "Connection refused");
+
+            etcd.member(3).start();
+            etcd.awaitReady();
+            status().expect(0);
         }
     }
 

@@ -74,6 +74,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         ClusterCollector.ACCESS_CHECK_INTERVAL,
                                         () -> checkAccess(cluster, collector)),
                                 Worker.periodic(
+                                        "certificate-check",
+                                        name,
+                                        ClusterCollector.HANDSHAKE_POLL_INTERVAL,
+                                        () -> checkCertificates(cluster, collector)),
+                                Worker.periodic(
                                         "activity",
                                         name,
                                         ActivityRecorder.INTERVAL,
@@ -199,6 +204,14 @@ final class BackupSupervisor implements AutoCloseable {
         Optional<ClusterView> view = collector.lastView();
         if (view.isPresent()) {
             collector.accessChecked(automation.snapshotsDenied(state, view.get()));
+        }
+    }
+
+    private void checkCertificates(StoredClusterState state, ClusterCollector collector)
+            throws InterruptedException {
+        Optional<ClusterView> view = collector.dueForHandshakes();
+        if (view.isPresent()) {
+            collector.certificatesServed(automation.servedCertificates(state, view.get()));
         }
     }
 }

@@ -22,6 +22,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 
 /// Lists the certificates of a cluster and reports their problems.
@@ -31,6 +32,8 @@ import java.util.Locale;
             "Show certificate expiry and check that members serve the current certificates",
             "SERVED is the result of a TLS handshake with the member: current, untrusted,"
                     + " unreachable, or the serial of a different certificate.",
+            "For an adopted cluster, lists the certificates that the members serve, and Quorate's"
+                    + " client certificate.",
             "Exits with 3 if a certificate is due for renewal, a member serves a different"
                     + " certificate, or a member is unreachable. Exits with 4 if a certificate is"
                     + " expired, not yet valid, unusable or untrusted."
@@ -52,18 +55,18 @@ public final class CertsStatusCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        try (var cluster = clusters().openFor(option.name, Capability.ISSUE_CERTIFICATES)) {
+        try (var cluster = clusters().open(option.name)) {
             var report = services().certificates().status(cluster, deadline);
             terminal.print(report, output.format, this::printText);
-            var problems =
-                    report.items().stream()
-                            .flatMap(item -> item.problems(cluster.name()).stream())
-                            .toList();
+            List<Problem> problems = report.problems();
             problems.forEach(problem ->
                     terminal.note(
                             (problem.critical() ? "error: " : "warning: ") + problem.message()));
             report.skippedHosts().forEach(terminal::warning);
-            var phase = cluster.pki().rotation().phase();
+            Phase phase =
+                    cluster.can(Capability.ISSUE_CERTIFICATES)
+                            ? cluster.pki().rotation().phase()
+                            : Phase.NONE;
             if (phase != Phase.NONE) {
                 terminal.note("note:  " + phase.describe());
                 terminal.next(phase.nextCommand(cluster.name()));
@@ -83,6 +86,10 @@ public final class CertsStatusCommand extends BaseCommand {
     }
 
     private void printText(CertificateService.Report report) {
+        if (report.items().isEmpty() && report.skippedHosts().isEmpty()) {
+            terminal().note("No certificates: the cluster does not use TLS");
+            return;
+        }
         var table = new Table("KIND", "OWNER", "SERIAL", "EXPIRES", "REMAINING", "SERVED");
         for (var item : report.items()) {
             var kind = item.status().kind().name().toLowerCase(Locale.ROOT);
@@ -121,6 +128,11 @@ public final class CertsStatusCommand extends BaseCommand {
     }
 
     private String serial(String serial) {
-        return output.format == Format.WIDE ? serial : serial.substring(0, SERIAL_DIGITS);
+        if (output.format == Format.WIDE) {
+            return serial;
+        }
+        // kubeadm's serials have 63 bits, so their first half is padding.
+        boolean padded = serial.startsWith("0".repeat(SERIAL_DIGITS));
+        return padded ? serial.substring(SERIAL_DIGITS) : serial.substring(0, SERIAL_DIGITS);
     }
 }

@@ -6,6 +6,8 @@ import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.URI;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -63,6 +65,21 @@ public interface Etcd extends AutoCloseable {
     default long countKeys(List<Endpoint> members, long revision, Duration deadline)
             throws EtcdException, IOException, InterruptedException {
         throw new EtcdException(EtcdException.Kind.UNSUPPORTED, "this client cannot read keys");
+    }
+
+    /// Returns the certificate that a client port or a peer port serves, without verifying it.
+    default X509Certificate servedCertificate(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        throw new EtcdException(
+                EtcdException.Kind.UNSUPPORTED, "this client cannot read certificates");
+    }
+
+    /// Checks that a process responds at a peer URL. A response says nothing about its health or
+    /// its cluster.
+    default void pingPeer(URI peerUrl, Duration deadline)
+            throws EtcdException, InterruptedException {
+        throw new EtcdException(
+                EtcdException.Kind.UNSUPPORTED, "this client cannot reach peer URLs");
     }
 
     /// Returns a client with the same credentials and its own connections. The caller closes it.

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -49,31 +49,26 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
 
     private static final Duration FORMER_PERIOD = Duration.ofDays(1);
 
+    /// Former members are usually off, so they get little time.
+    private static final Duration FORMER_DEADLINE = Duration.ofSeconds(1);
+
     /// @param deadline the timeout for each call to a member
     public ClusterView observe(KnownMembers known, Duration deadline) throws InterruptedException {
         var trusted = preferredFirst(probe(etcd, trusted(known), deadline), known);
         var clusterId =
                 trusted.getFirst().answered().map(Answered::clusterId).orElse(known.clusterId());
-        var endpoints = new ArrayList<>(ofCluster(trusted, clusterId));
+        var endpoints =
+                new ArrayList<>(trusted.stream().map(at -> ofCluster(at, clusterId)).toList());
         var membership = membership(endpoints, deadline);
         if (membership.isEmpty()) {
             return new ClusterView(clock.instant(), membership, List.of(), List.of(), endpoints);
         }
         var leader = trusted.getFirst().answered().flatMap(Answered::leader);
-        for (var i = 0; i < endpoints.size(); i++) {
-            var at = endpoints.get(i);
-            if (at.probe() instanceof Answered status
-                    && status.linearizable()
-                    && !status.leader().equals(leader)
-                    && membership(new ArrayList<>(List.of(at)), deadline)
-                            .filter(own -> !own.members().equals(membership.get().members()))
-                            .isPresent()) {
-                endpoints.set(
-                        i,
-                        new EndpointView(
-                                at.url(),
-                                new NoResponse(
-                                        at.url() + " serves a separate cluster with the same ID")));
+        for (var i = 0; i < trusted.size(); i++) {
+            Optional<EndpointView> separate =
+                    asSeparate(trusted.get(i), membership.get(), leader, deadline);
+            if (separate.isPresent()) {
+                endpoints.set(i, separate.get());
             }
         }
         var listed = membership.get().members();
@@ -92,27 +87,72 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                         .flatMap(this::advertised)
                         .filter(url -> trusted.stream().noneMatch(at -> at.url().equals(url)));
         // Silence is no bad news at an address that has never answered, so it is not confirmed.
-        endpoints.addAll(
-                ofCluster(
-                        probe(new Probes(etcd.etcd(), Duration.ZERO), untried, deadline),
-                        clusterId));
-        var leftOut =
-                known.former(true)
-                        .map(URI::create)
-                        .filter(url -> endpoints.stream().noneMatch(at -> at.url().equals(url)));
-        // These are usually off, so they get little time.
+        var once = new Probes(etcd.etcd(), Duration.ZERO);
+        List<URI> removed =
+                known.removed().orElse(List.of()).stream()
+                        .map(old -> URI.create(old.endpoint()))
+                        .toList();
+        for (var at : probe(once, untried, deadline)) {
+            // An address that has never answered may lead to an unrelated etcd, but that has
+            // another ID.
+            EndpointView own = ofCluster(at, clusterId);
+            endpoints.add(
+                    asSeparate(
+                                    removed.contains(at.url()) ? at : own,
+                                    membership.get(),
+                                    leader,
+                                    deadline)
+                            .orElse(own));
+        }
         for (var at :
-                probe(new Probes(etcd.etcd(), Duration.ZERO), leftOut, Duration.ofSeconds(1))) {
+                probe(
+                        once,
+                        unprobed(known.former(true).map(URI::create), endpoints),
+                        FORMER_DEADLINE)) {
             if (at.answered().filter(status -> status.clusterId() != clusterId).isPresent()) {
                 endpoints.add(
-                        new EndpointView(at.url(), new NoResponse(at.url() + SUPERSEDED), true));
+                        new EndpointView(
+                                at.url(),
+                                new NoResponse(at.url() + SUPERSEDED),
+                                true,
+                                Optional.empty()));
             }
         }
-        var members =
-                membership.get().members().stream()
-                        .map(member -> view(member, endpoints, known))
-                        .toList();
+        for (var at : probe(once, unprobed(removed.stream(), endpoints), FORMER_DEADLINE)) {
+            asSeparate(at, membership.get(), leader, deadline).ifPresent(endpoints::add);
+        }
+        List<MemberView> members =
+                new PeerCheck(etcd, new MemberUrls(seeds), fanOut)
+                        .apply(
+                                listed.stream()
+                                        .map(member -> view(member, endpoints, known))
+                                        .toList(),
+                                deadline);
         return new ClusterView(clock.instant(), membership, List.of(), members, endpoints);
+    }
+
+    private static Stream<URI> unprobed(Stream<URI> urls, List<EndpointView> endpoints) {
+        return urls.filter(url -> endpoints.stream().noneMatch(at -> at.url().equals(url)));
+    }
+
+    /// Marks an endpoint that has a quorum of its own. An emptied node can bootstrap with the same
+    /// cluster ID and member ID, and then only its leader and its member list differ.
+    private Optional<EndpointView> asSeparate(
+            EndpointView at, Membership cluster, Optional<MemberId> leader, Duration deadline)
+            throws InterruptedException {
+        if (!(at.probe() instanceof Answered status) || !status.linearizable()) {
+            return Optional.empty();
+        }
+        if (status.clusterId() == cluster.clusterId()) {
+            if (status.leader().equals(leader)) {
+                return Optional.empty();
+            }
+            Optional<Membership> own = membership(new ArrayList<>(List.of(at)), deadline);
+            if (own.isEmpty() || own.get().members().equals(cluster.members())) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(EndpointView.ofSeparate(at.url(), status, cluster.clusterId()));
     }
 
     /// Returns the seeds, followed by the URLs at which members have responded before.
@@ -136,7 +176,12 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                                 view.members().stream()
                                         .map(member -> known(member, known))
                                         .toList(),
-                                former(known, view)))
+                                former(known, view),
+                                Optional.of(removed(known, view)),
+                                Optional.of(
+                                        Math.max(
+                                                known.mostVoters().orElse(0),
+                                                view.voters().size()))))
                 .orElse(known);
     }
 
@@ -157,6 +202,38 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                                     new KnownMembers.Former(url, now.plus(FORMER_PERIOD), false)));
         }
         return former;
+    }
+
+    /// A removed node may be reused for another cluster, so it is forgotten unless it serves with
+    /// this cluster's ID.
+    private List<KnownMembers.Removed> removed(KnownMembers known, ClusterView view) {
+        Instant now = clock.instant();
+        var removed = new ArrayList<>(known.removed().orElse(List.of()));
+        for (KnownMembers.Member old : known.members()) {
+            if (old.endpoint().isPresent() && view.member(MemberId.parse(old.id())).isEmpty()) {
+                removed.add(
+                        new KnownMembers.Removed(old.endpoint().get(), now.plus(FORMER_PERIOD)));
+            }
+        }
+        var kept = new ArrayList<KnownMembers.Removed>();
+        for (KnownMembers.Removed old : removed) {
+            Optional<EndpointView> probed =
+                    view.endpoints().stream()
+                            .filter(at -> at.url().toString().equals(old.endpoint()))
+                            .findFirst();
+            boolean rejoined =
+                    probed.flatMap(EndpointView::answered)
+                            .flatMap(status -> view.member(status.member()))
+                            .isPresent();
+            boolean sameId =
+                    probed.flatMap(EndpointView::separate)
+                            .filter(status -> status.clusterId() == known.clusterId())
+                            .isPresent();
+            if (!rejoined && (sameId || old.until().isAfter(now))) {
+                kept.add(old);
+            }
+        }
+        return kept;
     }
 
     private static KnownMembers.Member known(MemberView seen, KnownMembers known) {
@@ -228,14 +305,11 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                 .toList();
     }
 
-    private static List<EndpointView> ofCluster(List<EndpointView> endpoints, long clusterId) {
-        return endpoints.stream()
-                .map(at ->
-                        at.probe() instanceof Answered status && status.clusterId() != clusterId
-                                ? new EndpointView(
-                                        at.url(), new ForeignCluster(status.clusterId(), clusterId))
-                                : at)
-                .toList();
+    private static EndpointView ofCluster(EndpointView at, long clusterId) {
+        if (at.probe() instanceof Answered status && status.clusterId() != clusterId) {
+            return new EndpointView(at.url(), new ForeignCluster(status.clusterId(), clusterId));
+        }
+        return at;
     }
 
     /// Fetches the member list, preferably from a member that serves linearizable reads. An
@@ -266,30 +340,8 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
         return Optional.empty();
     }
 
-    /// Returns the advertised URLs that have the scheme of the seeds, so that credentials meant for
-    /// TLS are never sent in plain text. A remote member's loopback address would lead to any local
-    /// user's process.
     private Stream<URI> advertised(Member member) {
-        return member.clientUrls().stream()
-                .flatMap(ExternalObserver::parse)
-                .filter(url ->
-                        seeds.getFirst().getScheme().equals(url.getScheme())
-                                && url.getHost() != null
-                                && url.getPort() > 0)
-                .filter(url ->
-                        !isLoopback(url) || seeds.stream().anyMatch(ExternalObserver::isLoopback));
-    }
-
-    private static boolean isLoopback(URI url) {
-        return url.getHost().matches("localhost|127\\..*|0\\.0\\.0\\.0|\\[::1?]");
-    }
-
-    private static Stream<URI> parse(String url) {
-        try {
-            return Stream.of(new URI(url));
-        } catch (URISyntaxException _) {
-            return Stream.empty();
-        }
+        return new MemberUrls(seeds).clients(member);
     }
 
     private static Optional<EndpointView> respondingAs(

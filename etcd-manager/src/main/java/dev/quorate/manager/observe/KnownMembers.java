@@ -13,12 +13,22 @@ import java.util.stream.Stream;
 /// members behind the spec's endpoints were removed, and name them while the cluster is down.
 ///
 /// @param seeds the endpoints in the spec at that time; the record does not apply to other ones
+/// @param removed the endpoints of recently removed members, which may bootstrap a cluster of their
+///   own
+/// @param mostVoters the highest number of voters that the cluster has had
 public record KnownMembers(
-        int format, List<String> seeds, long clusterId, List<Member> members, List<Former> former) {
+        int format,
+        List<String> seeds,
+        long clusterId,
+        List<Member> members,
+        List<Former> former,
+        Optional<List<Removed>> removed,
+        Optional<Integer> mostVoters) {
     static final int FORMAT = 1;
 
     public static final KnownMembers NONE =
-            new KnownMembers(FORMAT, List.of(), 0, List.of(), List.of());
+            new KnownMembers(
+                    FORMAT, List.of(), 0, List.of(), List.of(), Optional.empty(), Optional.empty());
 
     public KnownMembers {
         seeds = List.copyOf(seeds);
@@ -32,6 +42,10 @@ public record KnownMembers(
     /// @param until the time after which the endpoint is no longer probed
     /// @param superseded whether a restore has left the member out, so that it is never the cluster
     public record Former(String endpoint, Instant until, boolean superseded) {}
+
+    /// The endpoint of a removed member. It is probed until the given time, but never taken for the
+    /// cluster.
+    public record Removed(String endpoint, Instant until) {}
 
     /// @param endpoint the URL at which the member last responded; empty if it never has
     /// @param version the etcd version that the member last reported
@@ -53,7 +67,13 @@ public record KnownMembers(
                         .map(url -> new Former(url, now.plus(Duration.ofDays(30)), true))
                         .toList();
         return new KnownMembers(
-                FORMAT, seeds.stream().map(URI::toString).toList(), 0, List.of(), former);
+                FORMAT,
+                seeds.stream().map(URI::toString).toList(),
+                0,
+                List.of(),
+                former,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /// Returns the endpoints of the former members of one kind.

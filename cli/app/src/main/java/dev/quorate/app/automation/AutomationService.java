@@ -14,11 +14,13 @@ import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.app.status.MemberCertificates;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.CertificateStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -26,6 +28,7 @@ import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
@@ -365,6 +368,17 @@ public record AutomationService(
         } catch (IOException | OperatorException _) {
             // An unreadable state has its own condition.
             return Optional.empty();
+        }
+    }
+
+    /// Returns the certificates that the members of an adopted cluster serve.
+    public List<CertificateStatus.Usable> servedCertificates(
+            StoredClusterState state, ClusterView view) throws InterruptedException {
+        try (var cluster = open(state)) {
+            return MemberCertificates.read(cluster, view, Probes.CONFIRM).served();
+        } catch (IOException | OperatorException _) {
+            // An unreadable state has its own condition.
+            return List.of();
         }
     }
 }

@@ -20,6 +20,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.LockManager.Role;
 
 import org.jspecify.annotations.Nullable;
@@ -45,7 +46,11 @@ public record CertificateService(InstantSource clock) {
     /// The certificates of a cluster.
     ///
     /// @param skippedHosts one warning for each host that could not be inspected
-    public record Report(List<CertificateInfo> items, @JsonIgnore List<String> skippedHosts) {}
+    /// @param problems those of the certificates, and of the connections that use them
+    public record Report(
+            List<CertificateInfo> items,
+            @JsonIgnore List<String> skippedHosts,
+            @JsonIgnore List<CertificateInfo.Problem> problems) {}
 
     /// A client certificate and the paths of its files.
     public record Issued(
@@ -94,6 +99,9 @@ public record CertificateService(InstantSource clock) {
     /// @param timeout the limit for each TLS handshake
     public Report status(Cluster cluster, Duration timeout)
             throws IOException, InterruptedException {
+        if (!cluster.can(Capability.ISSUE_CERTIFICATES)) {
+            return AdoptedCertificates.report(cluster, timeout);
+        }
         var skipped = new ArrayList<String>();
         var handshakes = handshakes(cluster, TlsEndpoint.of(cluster, skipped), timeout);
         var items = new ArrayList<CertificateInfo>();
@@ -120,7 +128,10 @@ public record CertificateService(InstantSource clock) {
                                     && DueCertificates.namesDiffer(
                                             status, cluster.managedSpec().tls().extraNames())));
         }
-        return new Report(items, skipped);
+        return new Report(
+                items,
+                skipped,
+                items.stream().flatMap(item -> item.problems(cluster.name()).stream()).toList());
     }
 
     /// Probes all endpoints in parallel, so that their timeouts do not add up.

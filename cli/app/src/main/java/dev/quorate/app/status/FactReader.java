@@ -107,7 +107,7 @@ public record FactReader(
                 new ClusterFacts.CertificateFacts(probe.certificates(), rotation(spec)),
                 new ClusterFacts.StoreFacts(
                         storeProbe, inventory(spec), LatestBackup.read(state), escrow(spec)),
-                history(probe.view()),
+                history(spec, probe.view()),
                 manager(spec, probe.view()),
                 probe.checks(),
                 diagnosis);
@@ -227,7 +227,8 @@ public record FactReader(
         }
     }
 
-    private ClusterFacts.HistoryFacts history(ClusterView view) throws IOException {
+    private ClusterFacts.HistoryFacts history(ClusterSpec spec, ClusterView view)
+            throws IOException {
         Optional<HistoryFindings> findings = HistoryFindings.read(state);
         return new ClusterFacts.HistoryFacts(
                 CurrentLineage.read(state),
@@ -235,7 +236,18 @@ public record FactReader(
                 findings.map(HistoryFindings::branches).orElse(List.of()),
                 findings.isPresent() ? findings.get().openMismatches(state) : List.of(),
                 DataComparison.file(state).readIfValid(),
-                ReturnedCopies.read(state, view));
+                ReturnedCopies.read(state, view),
+                mostVoters(spec));
+    }
+
+    private int mostVoters(ClusterSpec spec) throws IOException {
+        if (spec.can(Capability.PROVISION)) {
+            return 0;
+        }
+        return state.knownMembers()
+                .ifFrom(spec.requireExternal().endpoints())
+                .mostVoters()
+                .orElse(0);
     }
 
     private ClusterFacts.ManagerFacts manager(ClusterSpec spec, ClusterView view)

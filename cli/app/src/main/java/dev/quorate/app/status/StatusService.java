@@ -67,7 +67,9 @@ public record StatusService(
         if (archiveContradicts(cluster.state(), view)) {
             view = cluster.observeForStatus(Probes.CONFIRM, Probes.CONFIRM);
         }
-        var certificates = CertificateValidity.read(cluster.spec(), cluster.pki(), view.at());
+        var certificates =
+                new ArrayList<>(CertificateValidity.read(cluster.spec(), cluster.pki(), view.at()));
+        certificates.addAll(MemberCertificates.read(cluster, view, Probes.BRIEF).served());
         var checks =
                 new ClusterFacts.Checks(
                         view.hasLateProbe() && processor.starved(),

@@ -65,6 +65,9 @@ public final class ClusterCollector implements ReconcileListener {
     /// Each check of Quorate's permissions needs a TLS handshake, and may need a login.
     public static final Duration ACCESS_CHECK_INTERVAL = Duration.ofMinutes(1);
 
+    /// How often to ask [#dueForHandshakes], so that the first handshakes follow the first probe.
+    public static final Duration HANDSHAKE_POLL_INTERVAL = Duration.ofSeconds(5);
+
     private static final Logger LOG = LoggerFactory.getLogger(ClusterCollector.class);
 
     /// Certificates are valid for months, and reading those of many clusters is slow. They are also
@@ -100,6 +103,8 @@ public final class ClusterCollector implements ReconcileListener {
     private List<Operation> operations = List.of();
     private List<Usable> certificates = List.of();
     private Deadline certificatesDue = Deadline.EXPIRED;
+    private List<Usable> served = List.of();
+    private Optional<Stopwatch> sinceHandshakes = Optional.empty();
     private Optional<StoreProbeResult> store = Optional.empty();
     private Stopwatch sinceStoreProbe;
     private long reconcileErrors;
@@ -256,6 +261,42 @@ public final class ClusterCollector implements ReconcileListener {
         checks = new ClusterFacts.Checks(checks.starved(), denied);
     }
 
+    /// Returns the last probe of an adopted cluster if its members' certificates should be read.
+    /// etcd may log each handshake at a peer port, so they are rare.
+    public synchronized Optional<ClusterView> dueForHandshakes() {
+        if (sinceHandshakes.isPresent()
+                && !sinceHandshakes.get().reached(CERTIFICATE_READ_INTERVAL)) {
+            return Optional.empty();
+        }
+        return probe.filter(last -> !last.spec().can(Capability.ISSUE_CERTIFICATES))
+                .map(ClusterSample.Probe::view);
+    }
+
+    /// Records the certificates that the members of an adopted cluster serve.
+    public synchronized void certificatesServed(List<Usable> found) {
+        served = List.copyOf(found);
+        sinceHandshakes = Optional.of(Stopwatch.start(monotonic));
+    }
+
+    private synchronized List<Usable> allCertificates() {
+        return Stream.concat(certificates.stream(), served.stream()).toList();
+    }
+
+    /// A restarted daemon cannot tell before its first handshakes whether a certificate was
+    /// renewed.
+    private synchronized List<Condition> withUnreadCertificates(
+            List<Condition> found, List<Condition> active) {
+        if (sinceHandshakes.isPresent() || dueForHandshakes().isEmpty()) {
+            return found;
+        }
+        Stream<Condition> unread =
+                active.stream()
+                        .filter(earlier ->
+                                earlier.type() == Condition.Type.CERTIFICATES
+                                        && found.stream().noneMatch(earlier::isSameFinding));
+        return Stream.concat(found.stream(), unread).toList();
+    }
+
     /// Records the result of a backup store probe.
     public synchronized void storeProbed(StoreProbeResult result) {
         store = Optional.of(result);
@@ -263,7 +304,7 @@ public final class ClusterCollector implements ReconcileListener {
     }
 
     synchronized Optional<LiveStatus.Probe> live() {
-        return probe.map(last -> new LiveStatus.Probe(last.view(), certificates, checks));
+        return probe.map(last -> new LiveStatus.Probe(last.view(), allCertificates(), checks));
     }
 
     synchronized Optional<String> failure() {
@@ -299,7 +340,7 @@ public final class ClusterCollector implements ReconcileListener {
                     new TreeMap<>(decisions),
                     reconcileErrors,
                     operations,
-                    certificates,
+                    allCertificates(),
                     backup,
                     archive,
                     stored,
@@ -345,7 +386,11 @@ public final class ClusterCollector implements ReconcileListener {
                 .or(() ->
                         probeOutdated
                                 ? lastProbe().map(_ -> known)
-                                : probedConditions().map(found -> withUnobserved(found, active)));
+                                : probedConditions()
+                                        .map(found ->
+                                                withUnobserved(
+                                                        withUnreadCertificates(found, active),
+                                                        active)));
     }
 
     /// Returns what notifications say besides the conditions, or empty before the first probe.

@@ -183,4 +183,29 @@ class ClusterCollectorTest {
         collector.accessChecked(Optional.empty());
         assertThat(after(2)).doesNotContain(Reason.BACKUPS_DENIED);
     }
+
+    @Test
+    void restartEndsNoCertificateWarningBeforeTheFirstHandshakes() {
+        assertThat(collector.dueForHandshakes()).as("a managed cluster").isEmpty();
+        var access =
+                new ExternalSpec(
+                        List.of(URI.create("https://127.0.0.1:2379")),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        ExternalSpec.Installation.OTHER);
+        collector.observed(
+                new AdoptedSpec("dev", access, cluster.spec().policies()),
+                cluster.view(3),
+                Duration.ZERO);
+        active = List.of(Condition.of(Reason.CERTIFICATE_EXPIRING, "from the previous daemon"));
+        assertThat(after(2)).contains(Reason.CERTIFICATE_EXPIRING);
+
+        collector.certificatesServed(List.of());
+
+        assertThat(after(2)).doesNotContain(Reason.CERTIFICATE_EXPIRING);
+        assertThat(collector.dueForHandshakes()).isEmpty();
+        after(300);
+        assertThat(collector.dueForHandshakes()).isPresent();
+    }
 }

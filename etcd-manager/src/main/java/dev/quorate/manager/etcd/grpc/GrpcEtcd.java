@@ -32,6 +32,8 @@ import io.grpc.StatusException;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.URI;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -260,6 +262,23 @@ public final class GrpcEtcd implements Etcd {
             throws EtcdException, IOException, InterruptedException {
         try (var client = KeyValueClient.of(members, credentials, deadline)) {
             return client.countAt(revision);
+        }
+    }
+
+    @Override
+    public X509Certificate servedCertificate(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        return new ListenerCalls(credentials, endpoint, deadline).certificate();
+    }
+
+    @Override
+    public void pingPeer(URI peerUrl, Duration deadline)
+            throws EtcdException, InterruptedException {
+        var listener = new ListenerCalls(credentials, Endpoint.of(peerUrl), deadline);
+        if (peerUrl.getScheme().equals("https")) {
+            var _ = listener.certificate();
+        } else {
+            listener.requestVersion();
         }
     }
 

@@ -63,13 +63,15 @@ public record ClusterFacts(
 
     /// @param mismatches those that no operator has accepted
     /// @param comparison the last HashKV comparison of the members
+    /// @param mostVoters the highest number of voters that an adopted cluster has had; otherwise 0
     public record HistoryFacts(
             Optional<CurrentLineage> lineage,
             Optional<ArchiveWatermark> archived,
             List<BranchSummary> branches,
             List<HistoryFindings.Mismatch> mismatches,
             Optional<DataComparison> comparison,
-            ReturnedCopies returned) {
+            ReturnedCopies returned,
+            int mostVoters) {
         public HistoryFacts {
             branches = List.copyOf(branches);
             mismatches = List.copyOf(mismatches);

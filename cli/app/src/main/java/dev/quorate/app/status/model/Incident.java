@@ -44,7 +44,10 @@ public record Incident(
 
     private static final Set<Reason> MEMBERS =
             EnumSet.of(
-                    Reason.MEMBER_UNHEALTHY, Reason.MEMBERS_MISSING, Reason.NO_FAILURE_TOLERANCE);
+                    Reason.MEMBER_UNHEALTHY,
+                    Reason.MEMBERS_MISSING,
+                    Reason.NO_FAILURE_TOLERANCE,
+                    Reason.JOIN_BLOCKED);
 
     /// What can stop backups. A cause precedes its consequences.
     private static final List<Reason> BACKUP_CAUSES =

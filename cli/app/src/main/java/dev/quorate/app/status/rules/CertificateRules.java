@@ -7,13 +7,13 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.certs.CaRotation.Phase;
+import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.certs.RenewalPolicy;
 import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -30,12 +30,14 @@ final class CertificateRules {
     private CertificateRules() {}
 
     static Optional<Condition> invalid(ClusterFacts facts) {
-        return otherAuthorities(facts).or(() -> outsideValidity(facts));
+        if (!facts.can(Capability.ISSUE_CERTIFICATES)) {
+            return invalidOfOwner(facts);
+        }
+        return otherAuthorities(facts).or(() -> outsideValidity(facts, facts.certificates().all()));
     }
 
-    private static Optional<Condition> outsideValidity(ClusterFacts facts) {
-        return CertificateValidity.check(
-                        facts.spec(), facts.certificates().all(), facts.view(), facts.now())
+    private static Optional<Condition> outsideValidity(ClusterFacts facts, List<Usable> stored) {
+        return CertificateValidity.check(facts.spec(), stored, facts.view(), facts.now())
                 .map(found ->
                         Condition.of(Reason.CERTIFICATE_INVALID, found.problem())
                                 .withRemedy(found.remedy()));
@@ -85,7 +87,7 @@ final class CertificateRules {
             return renewalOverdue(
                     facts.spec().requireManaged(), first.get().notAfter(), facts.now());
         }
-        return ownerMustRenew(facts.spec(), first.get());
+        return ownerMustRenew(facts);
     }
 
     /// Warns when a quarter of the lifetime is left. The daemon renews at one third, so the renewal
@@ -104,27 +106,66 @@ final class CertificateRules {
                         .withRemedy(Subcommand.CERTS_STATUS.on(spec.name())));
     }
 
-    /// Warns in the last tenth of the lifetime. Owners renew earlier: kubeadm's certificates last a
-    /// year, and k3s renews its own 90 days before they expire.
-    private static Optional<Condition> ownerMustRenew(ClusterSpec spec, Usable client) {
-        if (client.remaining()
-                        .compareTo(
-                                Duration.between(client.notBefore(), client.notAfter())
-                                        .dividedBy(10))
-                > 0) {
+    /// Open connections outlive a certificate, so a member with an expired one may still look
+    /// healthy.
+    private static Optional<Condition> invalidOfOwner(ClusterFacts facts) {
+        List<Usable> invalid =
+                facts.certificates().all().stream()
+                        .filter(each -> each.invalidAt(facts.now()).isPresent())
+                        .toList();
+        OwnerRenewal renewal = OwnerRenewal.of(facts.spec());
+        Optional<Condition> failing =
+                outsideValidity(
+                        facts,
+                        invalid.stream()
+                                .filter(each -> each.kind() == CertificateStatus.Kind.CLIENT)
+                                .toList());
+        if (failing.isPresent()) {
+            Remedy commands =
+                    invalid.stream()
+                            .flatMap(each -> renewal.command(each).stream())
+                            .collect(Remedy.inOrder());
+            return Optional.of(
+                    failing.get()
+                            .withRemedy(commands.then(failing.get().remedy().orElse(Remedy.NONE))));
+        }
+        if (invalid.isEmpty()) {
             return Optional.empty();
         }
-        var file = spec.requireExternal().client().orElseThrow().certFile();
-        var condition =
-                Condition.of(
-                        Reason.CERTIFICATE_EXPIRING,
-                        "client certificate %s expires at %s; renew it with the tool that issued it"
-                                .formatted(file, Text.time(client.notAfter())));
+        Usable first = invalid.getFirst();
+        String message =
+                "new TLS connections fail: %s %s"
+                        .formatted(first.label(), first.invalidAt(facts.now()).orElseThrow());
         return Optional.of(
-                spec.requireExternal()
-                        .refreshCommand(spec.name())
-                        .map(condition::withRemedy)
-                        .orElse(condition));
+                Condition.of(Reason.CERTIFICATE_INVALID, message)
+                        .withRemedy(
+                                invalid.stream().map(renewal::remedy).collect(Remedy.inOrder())));
+    }
+
+    private static Optional<Condition> ownerMustRenew(ClusterFacts facts) {
+        List<Usable> due =
+                facts.certificates().all().stream()
+                        .filter(each -> each.verdict() == RenewalPolicy.Verdict.DUE)
+                        .sorted(Comparator.comparing(Usable::notAfter))
+                        .toList();
+        if (due.isEmpty()) {
+            return Optional.empty();
+        }
+        Usable first = due.getFirst();
+        String label = first.label();
+        if (first.kind() == CertificateStatus.Kind.CLIENT) {
+            label =
+                    "client certificate "
+                            + facts.spec().requireExternal().client().orElseThrow().certFile();
+        }
+        String message = "%s expires at %s".formatted(label, Text.time(first.notAfter()));
+        Remedy remedy =
+                due.stream().map(OwnerRenewal.of(facts.spec())::remedy).collect(Remedy.inOrder());
+        if (due.size() > 1) {
+            message += " (%d certificates are due for renewal)".formatted(due.size());
+            remedy = remedy.then(Subcommand.CERTS_STATUS.on(facts.name()));
+        }
+        return Optional.of(Condition.of(Reason.CERTIFICATE_EXPIRING, message).withRemedy(remedy));
     }
 
     static Optional<Condition> rotationIncomplete(ClusterFacts facts) {

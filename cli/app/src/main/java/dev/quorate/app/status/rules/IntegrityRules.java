@@ -60,7 +60,8 @@ final class IntegrityRules {
                         ? "the data of %s differs from the other members (HashKV at revision %d)"
                         : "the data of %s differs, and no majority agrees (HashKV at revision %d)";
         Remedy remedy;
-        if (!facts.can(Capability.CHANGE_MEMBERS)) {
+        if (!facts.can(Capability.PROVISION)
+                && !new AdoptedRemedies(facts).canReplace(members.getFirst())) {
             remedy = Subcommand.DR_RUNBOOK.on(facts.name());
         } else if (last.majority()) {
             remedy = Subcommand.MEMBER_REPLACE.on(facts.name()).with(members.getFirst());

@@ -50,7 +50,7 @@ final class MemberRemedies {
         }
         if (!late.isEmpty()
                 && members.stream().allMatch(MemberStatus::mayBeHealthy)
-                && facts.can(Capability.CHANGE_MEMBERS)) {
+                && facts.can(Capability.PROVISION)) {
             return inspectCommand(facts.name(), facts.view(), late.getFirst());
         }
         return repair(facts);
@@ -61,7 +61,10 @@ final class MemberRemedies {
         if (access.isPresent()) {
             return access.get();
         }
-        if (member.late() && facts.can(Capability.CHANGE_MEMBERS)) {
+        if (!facts.can(Capability.PROVISION)) {
+            return new AdoptedRemedies(facts).repair(member).orElseGet(() -> forCluster(facts));
+        }
+        if (member.late()) {
             return inspectCommand(facts.name(), facts.view(), member);
         }
         if (member.state() == MemberStatus.State.CRASHED && facts.view().quorum().held()) {
@@ -74,7 +77,7 @@ final class MemberRemedies {
     }
 
     static Remedy repair(ClusterFacts facts) {
-        if (facts.can(Capability.CHANGE_MEMBERS)) {
+        if (facts.can(Capability.PROVISION)) {
             return facts.diagnosis()
                     .remedy()
                     .orElseGet(() -> repairCommand(facts.name(), facts.view(), facts.members()));

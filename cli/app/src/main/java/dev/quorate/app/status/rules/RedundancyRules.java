@@ -9,15 +9,11 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.EndpointView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.manager.state.ClusterRecord;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,7 +29,6 @@ final class RedundancyRules {
                     Rule.single(RedundancyRules::fewerVotersThanDesired),
                     Rule.single(RedundancyRules::twoVoters),
                     Rule.single(RedundancyRules::minorityOfHosts),
-                    RedundancyRules::supersededEndpoints,
                     Rule.single(RedundancyRules::neverReached),
                     RedundancyRules::unhealthyMembers,
                     RedundancyRules::unreachableServers,
@@ -49,9 +44,12 @@ final class RedundancyRules {
                 || facts.view().partlyObserved()) {
             return Optional.empty();
         }
+        // In an adopted cluster, the condition of each failed member has the commands.
+        Remedy remedy =
+                facts.can(Capability.PROVISION) ? MemberRemedies.forCluster(facts) : Remedy.NONE;
         return Optional.of(
                 Condition.of(Reason.NO_FAILURE_TOLERANCE, "the next failure loses quorum")
-                        .withRemedy(MemberRemedies.forCluster(facts)));
+                        .withRemedy(remedy));
     }
 
     static Optional<Condition> fewerVotersThanDesired(ClusterFacts facts) {
@@ -105,34 +103,6 @@ final class RedundancyRules {
                                                         .comment(
                                                                 "or, if you removed the members,"
                                                                     + " without their hosts"))));
-    }
-
-    static List<Condition> supersededEndpoints(ClusterFacts facts) {
-        var conditions = new ArrayList<Condition>();
-        for (EndpointView endpoint : facts.view().endpoints()) {
-            if (endpoint.probe() instanceof NoResponse(var reason, var _)
-                    && endpoint.superseded()) {
-                String host = endpoint.url().getHost();
-                String stop = facts.spec().requireExternal().stopCommand();
-                conditions.add(
-                        Condition.of(Reason.MEMBER_UNHEALTHY, host, "etcd at " + reason)
-                                .withRemedy(Remedy.shell("sudo " + stop).comment("on " + host)));
-            }
-        }
-        if (!conditions.isEmpty()) {
-            // These steps follow the stop of every node.
-            long restored =
-                    facts.record().inPlace().map(ClusterRecord.InPlace::revision).orElse(0L);
-            Condition last = conditions.removeLast();
-            conditions.add(
-                    last.withRemedy(
-                            last.remedy()
-                                    .orElseThrow()
-                                    .then(
-                                            ExternalSpec.saveReturnedWrites(
-                                                    facts.name(), restored))));
-        }
-        return conditions;
     }
 
     /// One condition covers all, because a load balancer changes which members these are.

@@ -35,6 +35,7 @@ public final class StatusRules {
             Stream.of(
                             AvailabilityRules.ALL,
                             RedundancyRules.ALL,
+                            AdoptedRules.ALL,
                             IntegrityRules.ALL,
                             ProtectionRules.ALL,
                             StoreRules.ALL,

@@ -1,0 +1,146 @@
+package dev.quorate.app.status;
+
+import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.CertificateStatus.Kind;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.Etcd;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.EndpointView;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.MemberUrls;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ExternalSpec;
+
+import java.io.IOException;
+import java.net.URI;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/// The server and peer certificates of an adopted cluster, as its members present them in TLS
+/// handshakes.
+///
+/// @param unread a message for each certificate that could not be read
+public record MemberCertificates(List<Usable> served, List<String> unread) {
+    private static final int HANDSHAKES_MAX = 16;
+
+    /// @param obstacle why a handshake would be useless
+    private record Port(Kind kind, String owner, URI url, Optional<String> obstacle) {}
+
+    /// Returns no certificates for a managed cluster, because the state has them.
+    public static MemberCertificates read(Cluster cluster, ClusterView view, Duration timeout)
+            throws IOException, InterruptedException {
+        if (cluster.can(Capability.ISSUE_CERTIFICATES)) {
+            return new MemberCertificates(List.of(), List.of());
+        }
+        List<Port> ports =
+                ports(cluster.spec().requireExternal(), view).stream()
+                        .filter(port -> port.url().getScheme().equals("https"))
+                        .sorted(Comparator.comparing(Port::owner))
+                        .toList();
+        List<MemberCertificates> results =
+                FanOut.threads(HANDSHAKES_MAX)
+                        .map(ports, port -> handshake(cluster.etcd(), port, view.at(), timeout));
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        return new MemberCertificates(
+                results.stream().flatMap(each -> each.served().stream()).toList(),
+                results.stream().flatMap(each -> each.unread().stream()).toList());
+    }
+
+    private static List<Port> ports(ExternalSpec access, ClusterView view) {
+        var ports = new ArrayList<Port>();
+        if (view.membership().isEmpty()) {
+            // Expired certificates may be why no member has returned the list.
+            view.endpoints()
+                    .forEach(at ->
+                            ports.add(
+                                    new Port(
+                                            Kind.SERVER,
+                                            Endpoint.of(at.url()).toString(),
+                                            at.url(),
+                                            silence(at))));
+        }
+        for (MemberView seen : view.members()) {
+            String owner = uniqueName(seen, view);
+            Optional<String> obstacle = obstacle(seen);
+            // The peer URL may work where the client URL has never been reachable.
+            Optional<String> peerObstacle =
+                    seen.state() == MemberView.State.UNKNOWN ? Optional.empty() : obstacle;
+            new MemberUrls(access.endpoints())
+                    .peer(seen.member())
+                    .ifPresent(url -> ports.add(new Port(Kind.PEER, owner, url, peerObstacle)));
+            Optional<URI> client =
+                    seen.external()
+                            .map(EndpointView::url)
+                            .or(() -> MemberUrls.parse(seen.member().clientUrls()).findFirst());
+            client.ifPresent(url -> ports.add(new Port(Kind.SERVER, owner, url, obstacle)));
+        }
+        return ports;
+    }
+
+    private static Optional<String> obstacle(MemberView seen) {
+        if (seen.answered().isPresent()
+                || seen.external().flatMap(at -> at.probe().refusal()).isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                seen.external().map(EndpointView::problem).orElse("the member is unreachable"));
+    }
+
+    private static Optional<String> silence(EndpointView at) {
+        if (at.answered().isPresent() || at.probe().refusal().isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(at.problem());
+    }
+
+    /// The name is a metric label, and duplicate series would invalidate a scrape.
+    private static String uniqueName(MemberView seen, ClusterView view) {
+        String name = seen.member().label();
+        long namesakes =
+                view.members().stream().filter(each -> each.member().label().equals(name)).count();
+        return namesakes > 1 ? seen.member().id().toString() : name;
+    }
+
+    private static MemberCertificates handshake(
+            Etcd etcd, Port port, Instant now, Duration timeout) {
+        if (port.obstacle().isPresent()) {
+            return failed(port, port.obstacle().get());
+        }
+        try {
+            X509Certificate certificate = etcd.servedCertificate(Endpoint.of(port.url()), timeout);
+            return new MemberCertificates(
+                    List.of(
+                            CertificateStatus.ofExternal(
+                                    port.kind(), port.owner(), certificate, now)),
+                    List.of());
+        } catch (EtcdException e) {
+            return failed(port, String.valueOf(e.getMessage()));
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return failed(port, "interrupted");
+        }
+    }
+
+    private static MemberCertificates failed(Port port, String reason) {
+        return new MemberCertificates(
+                List.of(),
+                List.of(
+                        "the %s certificate of %s was not checked: %s"
+                                .formatted(
+                                        port.kind().name().toLowerCase(Locale.ROOT),
+                                        port.owner(),
+                                        reason)));
+    }
+}

@@ -1,0 +1,153 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Remedy;
+import dev.quorate.app.status.model.ClusterFacts;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.observe.EndpointView;
+import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.state.ClusterRecord;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/// Reports the states that only an adopted cluster reaches, because its owner starts and removes
+/// the members.
+final class AdoptedRules {
+    static final List<Rule> ALL =
+            List.of(
+                    AdoptedRules::separateClusters,
+                    AdoptedRules::supersededEndpoints,
+                    Rule.single(AdoptedRules::twoVotersOnMoreNodes),
+                    AdoptedRules::joinBlocked);
+
+    private AdoptedRules() {}
+
+    static List<Condition> separateClusters(ClusterFacts facts) {
+        var conditions = new ArrayList<Condition>();
+        for (EndpointView endpoint : facts.view().endpoints()) {
+            if (endpoint.separate().isPresent()) {
+                String message =
+                        "etcd at %s serves a separate cluster (revision %d); writes to it are not in this cluster (revision %d)"
+                                .formatted(
+                                        endpoint.url(),
+                                        endpoint.separate().get().revision(),
+                                        facts.view().revision());
+                conditions.add(
+                        Condition.of(
+                                        Reason.SEPARATE_CLUSTER,
+                                        Endpoint.of(endpoint.url()).toString(),
+                                        message)
+                                .withRemedy(
+                                        new AdoptedRemedies(facts).endSeparateCluster(endpoint)));
+            }
+        }
+        return conditions;
+    }
+
+    static List<Condition> supersededEndpoints(ClusterFacts facts) {
+        var conditions = new ArrayList<Condition>();
+        for (EndpointView endpoint : facts.view().endpoints()) {
+            if (endpoint.probe() instanceof NoResponse(var reason, var _)
+                    && endpoint.superseded()) {
+                String host = endpoint.url().getHost();
+                String stop = facts.spec().requireExternal().stopCommand();
+                conditions.add(
+                        Condition.of(Reason.SEPARATE_CLUSTER, host, "etcd at " + reason)
+                                .withRemedy(Remedy.shell("sudo " + stop).comment("on " + host)));
+            }
+        }
+        if (!conditions.isEmpty()) {
+            // These steps follow the stop of every node.
+            long restored =
+                    facts.record().inPlace().map(ClusterRecord.InPlace::revision).orElse(0L);
+            Condition last = conditions.removeLast();
+            conditions.add(
+                    last.withRemedy(
+                            last.remedy()
+                                    .orElseThrow()
+                                    .then(
+                                            ExternalSpec.saveReturnedWrites(
+                                                    facts.name(), restored))));
+        }
+        return conditions;
+    }
+
+    static Optional<Condition> twoVotersOnMoreNodes(ClusterFacts facts) {
+        if (facts.can(Capability.PROVISION)
+                || facts.view().voters().size() != 2
+                || RedundancyRules.minorityOfHosts(facts).isPresent()) {
+            return Optional.empty();
+        }
+        int nodes = knownNodes(facts);
+        if (nodes <= 2) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.MEMBERS_MISSING,
+                                "the cluster has 2 voters on %d known nodes, so any failure loses quorum"
+                                        .formatted(nodes))
+                        .withRemedy(new AdoptedRemedies(facts).addVoter()));
+    }
+
+    /// An endpoint at which a member responds is no further node. It may be a load balancer.
+    private static int knownNodes(ClusterFacts facts) {
+        ExternalSpec access = facts.spec().requireExternal();
+        int nodes = facts.view().voters().size();
+        for (EndpointView endpoint : facts.view().endpoints()) {
+            boolean ofVoter =
+                    facts.view().voters().stream()
+                            .anyMatch(voter -> AdoptedRemedies.isAt(voter, endpoint.url()));
+            if (access.endpoints().contains(endpoint.url())
+                    && endpoint.answered().isEmpty()
+                    && !ofVoter) {
+                nodes++;
+            }
+        }
+        return Collections.max(
+                List.of(
+                        nodes,
+                        facts.view().members().size(),
+                        access.hosts().size(),
+                        facts.history().mostVoters()));
+    }
+
+    /// `kubeadm join` checks the health of every member, and then adds a learner. etcd allows only
+    /// one learner by default.
+    static List<Condition> joinBlocked(ClusterFacts facts) {
+        boolean kubeadm =
+                facts.spec()
+                        .external()
+                        .filter(access ->
+                                access.installation() == ExternalSpec.Installation.KUBEADM)
+                        .isPresent();
+        if (!kubeadm || Availability.of(facts) != Availability.AVAILABLE) {
+            return List.of();
+        }
+        var conditions = new ArrayList<Condition>();
+        for (MemberView seen : facts.view().members()) {
+            String name = seen.member().label();
+            String message;
+            if (seen.member().learner()) {
+                message =
+                        "learner %s would block kubeadm join (\"too many learner members in cluster\")"
+                                .formatted(name);
+            } else if (AdoptedRemedies.isDown(facts.view(), seen)) {
+                message = name + " would block kubeadm join";
+            } else {
+                continue;
+            }
+            conditions.add(
+                    Condition.of(Reason.JOIN_BLOCKED, name, message)
+                            .withRemedy(new AdoptedRemedies(facts).unblockJoin(seen)));
+        }
+        return conditions;
+    }
+}

@@ -1,0 +1,76 @@
+package dev.quorate.app.status.rules;
+
+import dev.quorate.Remedy;
+import dev.quorate.certs.CertificateStatus.Kind;
+import dev.quorate.certs.CertificateStatus.Usable;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
+
+import java.util.Optional;
+
+/// Chooses the commands with which the owner of an adopted cluster renews a certificate. etcd reads
+/// its certificates for each handshake, so it needs no restart.
+public record OwnerRenewal(String cluster, ExternalSpec access) {
+    public static OwnerRenewal of(ClusterSpec spec) {
+        return new OwnerRenewal(spec.name(), spec.requireExternal());
+    }
+
+    public Remedy remedy(Usable certificate) {
+        Remedy renew =
+                command(certificate)
+                        .orElse(Remedy.check("renew the certificate with the tool that issued it"));
+        if (certificate.kind() == Kind.CLIENT) {
+            return renew.then(access.refreshCommand(cluster).orElse(Remedy.NONE));
+        }
+        return renew;
+    }
+
+    /// Returns empty if the issuer is unknown.
+    Optional<Remedy> command(Usable certificate) {
+        if (certificate.kind() == Kind.CLIENT) {
+            return clientCommand();
+        }
+        String node = "on the node of " + certificate.owner();
+        return switch (access.installation()) {
+            case KUBEADM ->
+                    Optional.of(
+                            kubeadm(certificate.kind() == Kind.PEER ? "etcd-peer" : "etcd-server")
+                                    .comment(node));
+            case KUBESPRAY ->
+                    Optional.of(
+                            Remedy.shell(
+                                            "ansible-playbook -b -i INVENTORY cluster.yml -e"
+                                                    + " '{\"force_etcd_cert_refresh\": true}'")
+                                    .comment("in Kubespray"));
+            case K3S -> Optional.of(rancher("k3s", "k3s", node));
+            case RKE2 -> Optional.of(rancher("rke2", "rke2-server", node));
+            case DEBIAN, SYSTEMD, STATEFULSET, OTHER -> Optional.empty();
+        };
+    }
+
+    /// The operator may have issued the client certificate, unless it is the one that discovery
+    /// finds.
+    private Optional<Remedy> clientCommand() {
+        boolean discovered =
+                access.refreshCommand(cluster).isPresent()
+                        || access.client()
+                                .orElseThrow()
+                                .certFile()
+                                .endsWith("healthcheck-client.crt");
+        if (access.installation() != ExternalSpec.Installation.KUBEADM || !discovered) {
+            return Optional.empty();
+        }
+        return Optional.of(kubeadm("etcd-healthcheck-client").comment("on each node"));
+    }
+
+    private static Remedy kubeadm(String certificate) {
+        return Remedy.shell("sudo kubeadm certs renew " + certificate);
+    }
+
+    private static Remedy rancher(String program, String unit, String node) {
+        return Remedy.shell(
+                        "sudo sh -c 'systemctl stop %s && %s certificate rotate --service etcd; systemctl start %s'"
+                                .formatted(unit, program, unit))
+                .comment(node + ", while the other members are healthy");
+    }
+}
