@@ -5,7 +5,20 @@
 !{var owner = book.owner();}
 ## A member is down
 
-Quorate does not repair the members of this cluster. It follows membership changes and continues its backups while the cluster has quorum.
+Quorate follows membership changes and continues its backups while the cluster has quorum.
+
+@if(owner.installation() == KUBEADM || owner.installation().usesSystemd())
+If the spec lists the node under `hosts`, read etcd's log on the manager. If the member's data is lost or corrupt, replace the member. This changes none of etcd's configuration files:
+
+```sh
+quorate member logs MEMBER -c ${name} -n 100
+quorate member replace MEMBER -c ${name}
+```
+
+If Quorate cannot do this, follow the rest of this section. If automatic repair is on, pause it first.
+@else
+It does not repair the members of this installation.
+@endif
 
 Read etcd's log on the failed node:
 

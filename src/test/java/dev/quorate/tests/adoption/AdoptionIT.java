@@ -248,7 +248,7 @@ class AdoptionIT {
                             "cluster apply",
                             "cluster apply --dry-run",
                             "cluster scale 3",
-                            "cluster leader move",
+                            
                             "cluster destroy --confirm prod",
                             "cluster pause --reason test",
                             "cluster resume",

@@ -53,7 +53,7 @@ class StoredFormatsTest {
                     "manager.host.fence.ClaimRecord",
                     "manager.state.directory.ClaimState$NewerTokens",
                     "manager.state.directory.ClaimState$Published",
-                    "manager.observe.DataCheck",
+                    "manager.node.NodeRecords", "manager.observe.DataCheck",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
                     "backup.status.ReturnedCopies",

@@ -226,7 +226,7 @@ public record ExternalSpec(
     public OperatorException notManaged(String cluster) {
         var owner = installation == Installation.OTHER ? "" : " (" + installation.label() + ")";
         return ErrorCode.NOT_APPLICABLE.error(
-                "cluster \"%s\" is adopted: Quorate backs it up, but its owner%s manages its members and certificates"
+                "cluster \"%s\" is adopted: Quorate backs it up, but only its owner%s can do this"
                         .formatted(cluster, owner),
                 Subcommand.DR_RUNBOOK
                         .on(cluster)

@@ -13,7 +13,8 @@ import java.util.Optional;
 /// An operation in the journal of a cluster.
 ///
 /// @param locked whether a running process holds the cluster's operation lock
-public record JournaledOperation(String cluster, Operation operation, boolean locked) {
+public record JournaledOperation(
+        String cluster, Operation operation, boolean locked, boolean adopted) {
 
     /// The progress of an operation.
     public enum State {
@@ -55,7 +56,8 @@ public record JournaledOperation(String cluster, Operation operation, boolean lo
         }
         return switch (operation.intent()) {
             case Intent.Restore _, Intent.Destroy _ -> Remedy.rerun(operation.command());
-            case Intent.Repair _ -> Subcommand.CLUSTER_APPLY.on(cluster);
+            case Intent.Repair _ ->
+                    (adopted ? Subcommand.CLUSTER_STATUS : Subcommand.CLUSTER_APPLY).on(cluster);
             case Intent.Create _,
                     Intent.Reconcile _,
                     Intent.Replace _,

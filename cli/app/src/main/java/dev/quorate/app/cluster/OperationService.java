@@ -148,11 +148,12 @@ public record OperationService(Clusters clusters, ChangeService changes) {
         for (var name : state.clusters()) {
             try {
                 var cluster = state.cluster(name).orElseThrow();
+                boolean adopted = cluster.record().external();
                 var locked = cluster.locks().holder(Role.OPERATION).isPresent();
                 cluster.journal()
                         .operations()
                         .forEach(operation ->
-                                all.add(new JournaledOperation(name, operation, locked)));
+                                all.add(new JournaledOperation(name, operation, locked, adopted)));
             } catch (OperatorException | IOException unreadable) {
                 var failure = Errors.toOperatorException(unreadable);
                 warnings.add(

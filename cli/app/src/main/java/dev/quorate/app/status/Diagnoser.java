@@ -12,8 +12,11 @@ import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
+import dev.quorate.manager.plan.model.RejoinProgress;
+import dev.quorate.manager.plan.model.RemediationState;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
@@ -33,6 +36,12 @@ record Diagnoser(Cluster cluster, ClusterView view) {
             stopped = history.remediation().stopped();
             remedy = insteadOfRepair(history);
             clusterId = cluster.context().recordedClusterId();
+        } else if (!cluster.can(Capability.PROVISION)
+                && cluster.can(Capability.CHANGE_MEMBERS)
+                && lacksHealthyVoter()) {
+            RemediationState journal = cluster.history(new Intent.Repair(), indexes).remediation();
+            stopped = journal.stopped();
+            remedy = resumeOnNode(journal.rejoin());
         }
         Optional<Refuse> incomplete = IncompleteLifecycle.of(cluster);
         if (incomplete.isPresent()) {
@@ -81,6 +90,32 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                 && refuse.code() != ErrorCode.PAUSED
                 && refuse.code() != ErrorCode.DRIFT) {
             return Optional.of(refuse.remedy());
+        }
+        return Optional.empty();
+    }
+
+    private boolean lacksHealthyVoter() throws IOException {
+        return view.provenQuorum().healthy()
+                < Math.max(view.members().size(), cluster.spec().accessibleHosts().size());
+    }
+
+    /// Returns the command that finishes an interrupted change to a member of an adopted cluster.
+    private Optional<Remedy> resumeOnNode(RejoinProgress progress) throws IOException {
+        Optional<Journal.Operation> open = cluster.state().journal().open();
+        if (open.isPresent()
+                && (open.get().intent().setsVoterCount()
+                        || open.get().intent() instanceof Intent.Restart)) {
+            return Optional.of(Subcommand.OPS_RESUME.with(open.get().id()));
+        }
+        boolean hasLearner = !view.learners().isEmpty();
+        if (!progress.host().isEmpty()
+                && progress.stage() == RejoinProgress.Stage.JOINING
+                && hasLearner) {
+            return Optional.of(
+                    Subcommand.MEMBER_REPLACE
+                            .on(cluster.name())
+                            .with(progress.host())
+                            .comment("finishes the interrupted repair"));
         }
         return Optional.empty();
     }

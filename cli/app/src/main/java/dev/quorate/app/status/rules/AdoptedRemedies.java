@@ -202,10 +202,7 @@ record AdoptedRemedies(ClusterFacts facts) {
             return Optional.of(
                     Subcommand.OPS_LIST.on(facts.name()).comment("an operation is in progress"));
         }
-        return facts.diagnosis()
-                .remedy()
-                .filter(remedy ->
-                        remedy.steps().stream().anyMatch(step -> step.runs(Subcommand.OPS_RESUME)));
+        return facts.diagnosis().remedy();
     }
 
     /// A member that refuses Quorate's credentials is running.
@@ -273,7 +270,7 @@ record AdoptedRemedies(ClusterFacts facts) {
     private Remedy add(HostSpec host) {
         return Subcommand.MEMBER_ADD
                 .on(facts.name())
-                .with("--host", host.name())
+                .with(host.name())
                 .comment("quarantines the node's data");
     }
 
