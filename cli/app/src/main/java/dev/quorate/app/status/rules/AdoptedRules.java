@@ -123,11 +123,9 @@ final class AdoptedRules {
     /// one learner by default.
     static List<Condition> joinBlocked(ClusterFacts facts) {
         boolean kubeadm =
-                facts.spec()
-                        .external()
-                        .filter(access ->
-                                access.installation() == ExternalSpec.Installation.KUBEADM)
-                        .isPresent();
+                !facts.can(Capability.PROVISION)
+                        && facts.spec().requireExternal().installation()
+                                == ExternalSpec.Installation.KUBEADM;
         if (!kubeadm || Availability.of(facts) != Availability.AVAILABLE) {
             return List.of();
         }
