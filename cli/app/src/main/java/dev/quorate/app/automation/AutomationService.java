@@ -14,7 +14,7 @@ import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.app.status.MemberCertificates;
+import dev.quorate.app.status.PresentedCertificates;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.status.SpoolState;
@@ -375,7 +375,7 @@ public record AutomationService(
     public List<CertificateStatus.Usable> servedCertificates(
             StoredClusterState state, ClusterView view) throws InterruptedException {
         try (var cluster = open(state)) {
-            return MemberCertificates.read(cluster, view, Probes.CONFIRM).served();
+            return PresentedCertificates.read(cluster, view, Probes.CONFIRM).served();
         } catch (IOException | OperatorException _) {
             // An unreadable state has its own condition.
             return List.of();

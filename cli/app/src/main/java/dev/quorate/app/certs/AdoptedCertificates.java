@@ -3,7 +3,7 @@ package dev.quorate.app.certs;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.certs.CertificateInfo.Problem;
-import dev.quorate.app.status.MemberCertificates;
+import dev.quorate.app.status.PresentedCertificates;
 import dev.quorate.app.status.rules.OwnerRenewal;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
@@ -27,7 +27,7 @@ final class AdoptedCertificates {
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
         ClusterView view = cluster.observeForStatus(timeout, Probes.CONFIRM);
-        MemberCertificates members = MemberCertificates.read(cluster, view, timeout);
+        PresentedCertificates members = PresentedCertificates.read(cluster, view, timeout);
         var certificates = new ArrayList<>(members.served());
         certificates.addAll(CertificateValidity.read(cluster.spec(), cluster.pki(), view.at()));
 

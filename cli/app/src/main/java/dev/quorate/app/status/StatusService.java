@@ -69,7 +69,7 @@ public record StatusService(
         }
         var certificates =
                 new ArrayList<>(CertificateValidity.read(cluster.spec(), cluster.pki(), view.at()));
-        certificates.addAll(MemberCertificates.read(cluster, view, Probes.BRIEF).served());
+        certificates.addAll(PresentedCertificates.read(cluster, view, Probes.BRIEF).served());
         var checks =
                 new ClusterFacts.Checks(
                         view.hasLateProbe() && processor.starved(),

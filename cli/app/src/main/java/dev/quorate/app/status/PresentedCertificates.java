@@ -30,30 +30,30 @@ import java.util.Optional;
 /// handshakes.
 ///
 /// @param unread a message for each certificate that could not be read
-public record MemberCertificates(List<Usable> served, List<String> unread) {
+public record PresentedCertificates(List<Usable> served, List<String> unread) {
     private static final int HANDSHAKES_MAX = 16;
 
     /// @param obstacle why a handshake would be useless
     private record Port(Kind kind, String owner, URI url, Optional<String> obstacle) {}
 
     /// Returns no certificates for a managed cluster, because the state has them.
-    public static MemberCertificates read(Cluster cluster, ClusterView view, Duration timeout)
+    public static PresentedCertificates read(Cluster cluster, ClusterView view, Duration timeout)
             throws IOException, InterruptedException {
         if (cluster.can(Capability.ISSUE_CERTIFICATES)) {
-            return new MemberCertificates(List.of(), List.of());
+            return new PresentedCertificates(List.of(), List.of());
         }
         List<Port> ports =
                 ports(cluster.spec().requireExternal(), view).stream()
                         .filter(port -> port.url().getScheme().equals("https"))
                         .sorted(Comparator.comparing(Port::owner))
                         .toList();
-        List<MemberCertificates> results =
+        List<PresentedCertificates> results =
                 FanOut.threads(HANDSHAKES_MAX)
                         .map(ports, port -> handshake(cluster.etcd(), port, view.at(), timeout));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        return new MemberCertificates(
+        return new PresentedCertificates(
                 results.stream().flatMap(each -> each.served().stream()).toList(),
                 results.stream().flatMap(each -> each.unread().stream()).toList());
     }
@@ -113,14 +113,14 @@ public record MemberCertificates(List<Usable> served, List<String> unread) {
         return namesakes > 1 ? seen.member().id().toString() : name;
     }
 
-    private static MemberCertificates handshake(
+    private static PresentedCertificates handshake(
             Etcd etcd, Port port, Instant now, Duration timeout) {
         if (port.obstacle().isPresent()) {
             return failed(port, port.obstacle().get());
         }
         try {
             X509Certificate certificate = etcd.servedCertificate(Endpoint.of(port.url()), timeout);
-            return new MemberCertificates(
+            return new PresentedCertificates(
                     List.of(
                             CertificateStatus.ofExternal(
                                     port.kind(), port.owner(), certificate, now)),
@@ -133,8 +133,8 @@ public record MemberCertificates(List<Usable> served, List<String> unread) {
         }
     }
 
-    private static MemberCertificates failed(Port port, String reason) {
-        return new MemberCertificates(
+    private static PresentedCertificates failed(Port port, String reason) {
+        return new PresentedCertificates(
                 List.of(),
                 List.of(
                         "the %s certificate of %s was not checked: %s"
