@@ -20,7 +20,6 @@ import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreOpener;
-import dev.quorate.certs.CertificateStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -372,13 +371,13 @@ public record AutomationService(
     }
 
     /// Returns the certificates that the members of an adopted cluster serve.
-    public List<CertificateStatus.Usable> servedCertificates(
-            StoredClusterState state, ClusterView view) throws InterruptedException {
+    public PresentedCertificates servedCertificates(StoredClusterState state, ClusterView view)
+            throws InterruptedException {
         try (var cluster = open(state)) {
-            return PresentedCertificates.read(cluster, view, Probes.CONFIRM).served();
-        } catch (IOException | OperatorException _) {
-            // An unreadable state has its own condition.
-            return List.of();
+            return PresentedCertificates.read(cluster, view, Probes.CONFIRM);
+        } catch (IOException | OperatorException unreadable) {
+            return new PresentedCertificates(
+                    List.of(), List.of(String.valueOf(unreadable.getMessage())));
         }
     }
 }

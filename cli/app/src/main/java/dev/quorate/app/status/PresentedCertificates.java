@@ -53,9 +53,14 @@ public record PresentedCertificates(List<Usable> served, List<String> unread) {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
+        var unread = new ArrayList<String>();
+        results.forEach(each -> unread.addAll(each.unread()));
+        if (view.membership().isEmpty()) {
+            unread.add(
+                    "the peer certificates were not checked: no member returned the member list");
+        }
         return new PresentedCertificates(
-                results.stream().flatMap(each -> each.served().stream()).toList(),
-                results.stream().flatMap(each -> each.unread().stream()).toList());
+                results.stream().flatMap(each -> each.served().stream()).toList(), unread);
     }
 
     private static List<Port> ports(ExternalSpec access, ClusterView view) {

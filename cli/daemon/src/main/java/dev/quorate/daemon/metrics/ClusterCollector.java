@@ -10,6 +10,7 @@ import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.LiveStatus;
+import dev.quorate.app.status.PresentedCertificates;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.BackupStatus;
@@ -104,6 +105,8 @@ public final class ClusterCollector implements ReconcileListener {
     private List<Usable> certificates = List.of();
     private Deadline certificatesDue = Deadline.EXPIRED;
     private List<Usable> served = List.of();
+    private Duration handshakeRetry = HANDSHAKE_POLL_INTERVAL;
+    private Duration handshakeInterval = CERTIFICATE_READ_INTERVAL;
     private Optional<Stopwatch> sinceHandshakes = Optional.empty();
     private Optional<StoreProbeResult> store = Optional.empty();
     private Stopwatch sinceStoreProbe;
@@ -264,17 +267,27 @@ public final class ClusterCollector implements ReconcileListener {
     /// Returns the last probe of an adopted cluster if its members' certificates should be read.
     /// etcd may log each handshake at a peer port, so they are rare.
     public synchronized Optional<ClusterView> dueForHandshakes() {
-        if (sinceHandshakes.isPresent()
-                && !sinceHandshakes.get().reached(CERTIFICATE_READ_INTERVAL)) {
+        if (sinceHandshakes.isPresent() && !sinceHandshakes.get().reached(handshakeInterval)) {
             return Optional.empty();
         }
         return probe.filter(last -> !last.spec().can(Capability.ISSUE_CERTIFICATES))
                 .map(ClusterSample.Probe::view);
     }
 
-    /// Records the certificates that the members of an adopted cluster serve.
-    public synchronized void certificatesServed(List<Usable> found) {
-        served = List.copyOf(found);
+    /// Records the certificates that the members of an adopted cluster serve. An incomplete result
+    /// is retried with a backoff. Until the backoff reaches the usual interval, it ends no warning.
+    public synchronized void certificatesServed(PresentedCertificates found) {
+        var all = new ArrayList<>(found.served());
+        handshakeInterval = CERTIFICATE_READ_INTERVAL;
+        if (found.unread().isEmpty()) {
+            handshakeRetry = HANDSHAKE_POLL_INTERVAL;
+        } else if (handshakeRetry.compareTo(CERTIFICATE_READ_INTERVAL) < 0) {
+            handshakeInterval = handshakeRetry;
+            handshakeRetry = handshakeRetry.multipliedBy(2);
+            List<String> read = found.served().stream().map(Usable::label).toList();
+            served.stream().filter(earlier -> !read.contains(earlier.label())).forEach(all::add);
+        }
+        served = all;
         sinceHandshakes = Optional.of(Stopwatch.start(monotonic));
     }
 

@@ -2,8 +2,11 @@ package dev.quorate.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.status.PresentedCertificates;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.certs.CertificateStatus;
+import dev.quorate.certs.RenewalPolicy;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -187,6 +190,41 @@ class ClusterCollectorTest {
     @Test
     void restartEndsNoCertificateWarningBeforeTheFirstHandshakes() {
         assertThat(collector.dueForHandshakes()).as("a managed cluster").isEmpty();
+        probeAdopted();
+        active = List.of(Condition.of(Reason.CERTIFICATE_EXPIRING, "from the previous daemon"));
+        assertThat(after(2)).contains(Reason.CERTIFICATE_EXPIRING);
+
+        collector.certificatesServed(new PresentedCertificates(List.of(), List.of()));
+
+        assertThat(after(2)).doesNotContain(Reason.CERTIFICATE_EXPIRING);
+        assertThat(collector.dueForHandshakes()).isEmpty();
+        after(300);
+        assertThat(collector.dueForHandshakes()).isPresent();
+    }
+
+    @Test
+    void failedHandshakeIsRetriedSoonAndEndsNoWarning() {
+        probeAdopted();
+        Duration left = Duration.ofDays(2);
+        var peer =
+                new CertificateStatus.Usable(
+                        CertificateStatus.Kind.PEER,
+                        "m1",
+                        "1",
+                        Instant.EPOCH,
+                        now.plus(left),
+                        List.of(),
+                        left,
+                        RenewalPolicy.Verdict.DUE);
+        collector.certificatesServed(new PresentedCertificates(List.of(peer), List.of()));
+
+        collector.certificatesServed(new PresentedCertificates(List.of(), List.of("timed out")));
+
+        assertThat(after(5)).contains(Reason.CERTIFICATE_EXPIRING);
+        assertThat(collector.dueForHandshakes()).isPresent();
+    }
+
+    private void probeAdopted() {
         var access =
                 new ExternalSpec(
                         List.of(URI.create("https://127.0.0.1:2379")),
@@ -198,14 +236,5 @@ class ClusterCollectorTest {
                 new AdoptedSpec("dev", access, cluster.spec().policies()),
                 cluster.view(3),
                 Duration.ZERO);
-        active = List.of(Condition.of(Reason.CERTIFICATE_EXPIRING, "from the previous daemon"));
-        assertThat(after(2)).contains(Reason.CERTIFICATE_EXPIRING);
-
-        collector.certificatesServed(List.of());
-
-        assertThat(after(2)).doesNotContain(Reason.CERTIFICATE_EXPIRING);
-        assertThat(collector.dueForHandshakes()).isEmpty();
-        after(300);
-        assertThat(collector.dueForHandshakes()).isPresent();
     }
 }
