@@ -40,6 +40,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Monitors one cluster and repairs it automatically. When action is needed, it takes the cluster
@@ -62,6 +63,7 @@ public final class ClusterReconciler implements ClusterMonitor {
     private final InterruptedOperations interrupted;
     private PollInterval pollInterval = PollInterval.FIRST;
     private List<String> late = List.of();
+    private Map<String, List<Instant>> restarts = Map.of();
     private String journalStamp = "";
     private List<Operation> operations = List.of();
     private JournalSummary journal = JournalSummary.of(List.of());
@@ -294,6 +296,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         watch.listener().observed(spec, view, took);
         tracker.observe(view);
         ages.observe(view);
+        cluster.subject().diagnosis().examineInBackground(view, restarts);
         var quorum =
                 view.quorum().held()
                         && view.membership().filter(list -> list.confirmed()).isPresent();
@@ -344,7 +347,7 @@ public final class ClusterReconciler implements ClusterMonitor {
         var since = withoutQuorumSince == null ? degradedSince : withoutQuorumSince;
         var begun = since == null ? now : now.minus(Duration.ofNanos(monotonic.nanos() - since));
         var history = historySupplier("", new Intent.Repair(), begun, begun).with(List.of(), now);
-        cluster.subject().diagnosis().examineInBackground(view, history.remediation().restarts());
+
         return new Planner().plan(spec, view, history, now);
     }
 
@@ -361,6 +364,7 @@ public final class ClusterReconciler implements ClusterMonitor {
                             written,
                             tracker.conditions(),
                             cluster.state().suspensions());
+            restarts = history.remediation().restarts();
             return history.with(ages.dated(history.remediation(), now)).unattended();
         };
     }

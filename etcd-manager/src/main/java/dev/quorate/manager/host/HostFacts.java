@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 /// @param unit empty if no service manager runs the member
 /// @param token of the last manager that has changed or claimed the host
 /// @param returned the quarantine directories whose reason [QuarantineName#isReturned] accepts
-/// @param files listed only while etcd does not run, or exits after each restart by its owner
+/// @param files listed at least while etcd is stopped or starting
 public record HostFacts(
         MemberRecord record,
         MemberProcess process,

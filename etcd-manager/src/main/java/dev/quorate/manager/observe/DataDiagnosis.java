@@ -31,9 +31,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// 3. The result is stored with the listing. Every process applies it with [#mark], and the files
 ///    are not read again, until the listing changes.
 ///
-/// Files that cannot be listed, copied or read yield no result. The host decides which members can
-/// be examined, by reporting [HostFacts#files]. If an owner keeps restarting etcd, the host reports
-/// the files and the last failure although the member counts as running.
+/// Files that cannot be listed, copied or read yield no result. A member that counts as running is
+/// examined only if its host also reports a [HostFacts#failure], which means that an owner keeps
+/// restarting it.
 public final class DataDiagnosis implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDiagnosis.class);
     private static final Duration BACKOFF_FIRST = Duration.ofSeconds(5);
@@ -86,7 +86,7 @@ public final class DataDiagnosis implements AutoCloseable {
 
     /// Marks the host's data as corrupt if a stored result says so. Contacts no host.
     public HostView mark(HostView host) {
-        if (!listedAndSilent(host) || knownCorrupt(host)) {
+        if (!examinable(host) || knownCorrupt(host)) {
             return host;
         }
         Optional<DataCheck.Finding> finding =
@@ -106,9 +106,7 @@ public final class DataDiagnosis implements AutoCloseable {
         if (check.appliesTo(files)) {
             return true;
         }
-        return host.running()
-                && host.exitCause().isPresent()
-                && check.files().sizes().equals(files.sizes());
+        return host.running() && check.files().sizes().equals(files.sizes());
     }
 
     /// Begins to examine one failing member, and returns at once.
@@ -161,7 +159,10 @@ public final class DataDiagnosis implements AutoCloseable {
                 .withVersion(view.version());
     }
 
-    private static boolean listedAndSilent(HostView host) {
+    private static boolean examinable(HostView host) {
+        if (host.running() && host.exitCause().isEmpty()) {
+            return false;
+        }
         return host.data() == HostView.Data.PRESENT
                 && host.answered().isEmpty()
                 && !host.diagnostics().files().equals(DataFiles.NONE);
@@ -172,7 +173,7 @@ public final class DataDiagnosis implements AutoCloseable {
     }
 
     private boolean due(HostView host, ClusterView view) {
-        if (!listedAndSilent(host) || !hasMember(host, view)) {
+        if (!examinable(host) || !hasMember(host, view)) {
             return false;
         }
         if (knownCorrupt(host) && !host.running()) {

@@ -140,6 +140,18 @@ class DataDiagnosisTest {
     }
 
     @Test
+    void neitherMarksNorExaminesAMemberThatIsStarting() throws IOException {
+        examine();
+        runningSince = Optional.of(Instant.EPOCH);
+        exit = Optional.empty();
+        assertThat(corrupt()).isFalse();
+
+        rewrite("wal/0-0.wal");
+        diagnosis(INLINE).examineNow(view(), List.of("h1", "h1"));
+        assertThat(reads).hasValue(1);
+    }
+
+    @Test
     void examinesAMemberWithoutALoggedErrorOnlyInACrashLoop() {
         exit = Optional.empty();
         diagnosis.examineInBackground(

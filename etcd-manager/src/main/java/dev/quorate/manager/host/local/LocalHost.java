@@ -104,9 +104,7 @@ public final class LocalHost implements Hosts {
                 Optional.empty(),
                 tokens.isPresent() ? tokens.get().read(host) : Optional.empty(),
                 data == HostFacts.Data.UNREADABLE ? List.of() : Quarantine.returned(paths),
-                process instanceof HostFacts.MemberProcess.None
-                        ? DataFiles.list(paths.member())
-                        : DataFiles.NONE);
+                isPastStartup(process) ? DataFiles.NONE : DataFiles.list(paths.member()));
     }
 
     @Override

@@ -81,7 +81,7 @@ record ServerFacts(HostSpec host, ServerLayout layout, Map<String, String> value
                                 (int) number("NRestarts"), drift(!stopped), number("epoch"))),
                 FencingToken.parse(value("token")),
                 returned(),
-                stopped ? DataFiles.parse(text("files")) : DataFiles.NONE);
+                DataFiles.parse(text("files")));
     }
 
     MemberRecord record() {

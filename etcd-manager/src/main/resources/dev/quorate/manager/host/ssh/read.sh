@@ -31,6 +31,7 @@ inspect() {
             if [ -e "$segment" ]; then
                 found=PRESENT
                 read_start "$segment" 256 | encoded wal
+                list_data_files "$data/member" "$data/member/wal" | encoded files
             elif ls "$data/member/wal" 2>&1 >/dev/null | grep -qv 'No such file or directory'; then
                 found=UNREADABLE
             fi
@@ -57,7 +58,6 @@ inspect() {
     [ ! -f "$config/checksums" ] || sha256sum --quiet -c "$config/checksums" 2>/dev/null | encoded edited
     if [ -z "$name" ] && [ -e "$record" ]; then
         member_output 1000 | tail -c 262144 | encoded log
-        list_data_files "$data/member" "$data/member/wal" | encoded files
         if [ ! -w "$near/" ] || [ ! -w "$state" ] || findmnt -no OPTIONS -T "$near/" | grep -q emergency_ro; then
             echo readOnly=yes
         fi
