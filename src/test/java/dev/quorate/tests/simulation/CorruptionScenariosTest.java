@@ -17,7 +17,8 @@ class CorruptionScenariosTest {
             story.deployment.site.corrupt(2);
             story.deployment.pass(6);
             assertThat(story.run("cluster status").out())
-                    .containsIgnoringWhitespaces("prod-2 has corrupt data", "member/snap/db has damaged pages");
+                    .containsIgnoringWhitespaces(
+                            "prod-2 has corrupt data", "member/snap/db has damaged pages");
 
             story.deployment.pass(45);
 
@@ -69,7 +70,9 @@ class CorruptionScenariosTest {
     private static void expectCrashLoop(Story story) throws IOException, InterruptedException {
         story.deployment.manager.startDaemon();
         story.deployment.pass(70);
-        assertThat(story.run("cluster status").toString()).containsIgnoringWhitespaces("prod-2 is crash-looping", "quorate member replace prod-2 -c prod")
+        assertThat(story.run("cluster status").toString())
+                .containsIgnoringWhitespaces(
+                        "prod-2 is crash-looping", "quorate member replace prod-2 -c prod")
                 .doesNotContain("corrupt");
     }
 }

@@ -101,11 +101,12 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
         if (!readable(endpoint, at, deadline)) {
             throw new EtcdException(Kind.OUT_OF_RANGE, "revision " + at);
         }
+        int error = site.hostOf(endpoint) == deployment.wrongHashOn ? 1 : 0;
         return new MemberHash(
                 new MemberId(member.memberId()),
                 at,
                 member.keys().compactRevision(),
-                MemberFiles.hash(member.keys(), at));
+                MemberFiles.hash(member.keys(), at) + error);
     }
 
     @Override

@@ -1,7 +1,10 @@
 package dev.quorate.tests.simulation;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Application;
@@ -17,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /// Five model hosts, a manager with a real state directory, a real backup store and a client.
@@ -40,6 +44,12 @@ final class Deployment implements Site, AutoCloseable {
 
     private boolean wiped;
 
+    /// Present if Quorate has not created the cluster.
+    Optional<ModelOwner> owner = Optional.empty();
+
+    /// The host whose member reports another HashKV than its data has, or 0.
+    int wrongHashOn;
+
     boolean authEnabled;
     boolean starved;
     boolean restoreToolLosesKey;
@@ -51,6 +61,11 @@ final class Deployment implements Site, AutoCloseable {
     }
 
     Deployment(long seed) throws IOException {
+        this(seed, UnaryOperator.identity());
+    }
+
+    /// @param hosts changes the model's hosts
+    Deployment(long seed, UnaryOperator<HostSpec> hosts) throws IOException {
         Path memory = Path.of("/dev/shm");
         boolean fits =
                 Files.isWritable(memory) && memory.toFile().getUsableSpace() > MEMORY_BYTES_MIN;
@@ -59,13 +74,9 @@ final class Deployment implements Site, AutoCloseable {
                         ? Files.createTempDirectory(memory, "quorate-model")
                         : Files.createTempDirectory("quorate-model");
         random = new SplittableRandom(seed);
-        site =
-                new ModelSite(
-                        seed,
-                        new SpecReader(store())
-                                .readStored("spec", spec())
-                                .orThrow()
-                                .requireManaged());
+        ManagedSpec spec =
+                new SpecReader(store()).readStored("spec", spec()).orThrow().requireManaged();
+        site = new ModelSite(seed, spec.withHosts(spec.hosts().stream().map(hosts).toList()));
         tls = new ModelTls(site);
         storeAudit = new StoreAudit(site);
     }

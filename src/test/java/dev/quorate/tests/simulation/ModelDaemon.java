@@ -66,9 +66,12 @@ final class ModelDaemon {
         this.manager = manager;
         this.deployment = deployment;
         start("daemon-repair", ModelDaemon::reconcile);
-        start("daemon-archive", ModelDaemon::archive);
-        start("daemon-tasks", ModelDaemon::runTasks);
-        start("daemon-old-data", ModelDaemon::watchOldData);
+        // A backup reads the owner's files over SSH, which the model does not replace.
+        if (deployment.owner.isEmpty()) {
+            start("daemon-archive", ModelDaemon::archive);
+            start("daemon-tasks", ModelDaemon::runTasks);
+            start("daemon-old-data", ModelDaemon::watchOldData);
+        }
     }
 
     private void start(String name, Loop loop) {
@@ -195,6 +198,11 @@ final class ModelDaemon {
         } catch (EtcdException | IOException | UncheckedIOException | OperatorException _) {
             // The archiver's threads try again too.
         }
+    }
+
+    /// @param action runs before each side effect of the control loop
+    void atCrashPoint(Runnable action) {
+        threads.getFirst().atCrashPoint(action);
     }
 
     void freeze(Duration lasting) {

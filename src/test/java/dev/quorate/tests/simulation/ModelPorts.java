@@ -63,10 +63,15 @@ final class ModelPorts {
     Ports ports() {
         return new Ports(
                 new ClusterConnector(
-                        credentials -> new DataClient(deployment, this, credentials),
-                        owner -> program.hosts(owner, deployment.tls::installed, this::copyData),
-                        program.fanOut(),
-                        new VirtualClock()),
+                                credentials -> new DataClient(deployment, this, credentials),
+                                owner ->
+                                        program.hosts(
+                                                owner, deployment.tls::installed, this::copyData),
+                                program.fanOut(),
+                                new VirtualClock())
+                        .withNodes((manager, _) ->
+                                program.nodes(
+                                        deployment.owner.orElseThrow(), manager, this::copyData)),
                 root -> new ManagerState(root, new ModelState(new FileStateStore(root), program)),
                 (address, settings) -> new Store(Stores.open(address, settings)),
                 new Installer(),

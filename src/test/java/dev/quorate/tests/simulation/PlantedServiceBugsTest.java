@@ -8,6 +8,7 @@ import dev.quorate.manager.simulation.Violation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 
 import java.io.IOException;
@@ -21,14 +22,19 @@ import javax.tools.ToolProvider;
 
 /// Plants a bug in the source of a real service, and requires that a scenario fails.
 class PlantedServiceBugsTest {
-    /// @param file the class below `dev.quorate.app`
+    /// @param file the class below `dev.quorate.app`, or `plan/` and a class of the planner
     /// @param scenario a method of `test`
     record Bug(String file, String right, String wrong, Class<?> test, String scenario) {
+        boolean inPlanner() {
+            return file.startsWith("plan/");
+        }
+
         Path source() {
-            return Path.of(
-                    System.getProperty("quorate.root"),
-                    "cli/app/src/main/java/dev/quorate/app",
-                    file + ".java");
+            String directory =
+                    inPlanner()
+                            ? "etcd-manager/src/main/java/dev/quorate/manager"
+                            : "cli/app/src/main/java/dev/quorate/app";
+            return Path.of(System.getProperty("quorate.root"), directory, file + ".java");
         }
     }
 
@@ -135,6 +141,45 @@ class PlantedServiceBugsTest {
     @ParameterizedTest
     @FieldSource("BUGS")
     void scenarioFails(Bug bug, @TempDir Path directory) throws Exception {
+        compile(bug, directory);
+
+        assertThatThrownBy(() -> play(bug, directory))
+                .isInstanceOf(InvocationTargetException.class)
+                .rootCause()
+                .isInstanceOfAny(AssertionError.class, Violation.class);
+    }
+
+    /// Shows that the class loader alone makes no scenario fail.
+    @Test
+    void scenarioPassesWithoutTheBug(@TempDir Path empty) throws Exception {
+        play(BUGS.getFirst(), empty);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "QuorumGuard, view.adopted() && decision, false && decision, stop-before-removal",
+        "RejoinPlanner, Optional.of(learner.member().id()), Optional.of(old),"
+                + " no-restart-after-data-loss",
+        "RejoinPlanner, writeHeader(learner), start(), log-before-start"
+    })
+    void wrongRepairOfAnAdoptedMemberViolatesAnInvariant(
+            String planner, String right, String wrong, String invariant, @TempDir Path directory)
+            throws IOException {
+        var bug =
+                new Bug(
+                        "plan/" + planner,
+                        right,
+                        wrong,
+                        AdoptedMemberScenariosTest.class,
+                        "replacesTheEmptiedFirstKubeadmNode");
+        compile(bug, directory);
+
+        assertThatThrownBy(() -> play(bug, directory))
+                .rootCause()
+                .hasMessageStartingWith(invariant + ": ");
+    }
+
+    private static void compile(Bug bug, Path directory) throws IOException {
         String source = Files.readString(bug.source());
         assertThat(source).containsOnlyOnce(bug.right());
         Path planted =
@@ -152,21 +197,12 @@ class PlantedServiceBugsTest {
                                         directory.toString(),
                                         planted.toString()))
                 .isZero();
-
-        assertThatThrownBy(() -> play(bug, directory))
-                .isInstanceOf(InvocationTargetException.class)
-                .rootCause()
-                .isInstanceOfAny(AssertionError.class, Violation.class);
-    }
-
-    /// Shows that the class loader alone makes no scenario fail.
-    @Test
-    void scenarioPassesWithoutTheBug(@TempDir Path empty) throws Exception {
-        play(BUGS.getFirst(), empty);
     }
 
     private static void play(Bug bug, Path classes) throws ReflectiveOperationException {
-        Class<?> test = new Overlay(classes).loadClass(bug.test().getName());
+        Class<?> test =
+                new Overlay(classes, bug.inPlanner() ? "\\w+" : "app|cli|daemon|web|tests")
+                        .loadClass(bug.test().getName());
         var constructor = test.getDeclaredConstructor();
         var scenario = test.getDeclaredMethod(bug.scenario());
         constructor.setAccessible(true);
@@ -174,19 +210,22 @@ class PlantedServiceBugsTest {
         scenario.invoke(constructor.newInstance());
     }
 
-    /// Loads the application layer and its users again, and prefers the classes in a directory.
+    /// Loads a layer and its users again, and prefers the classes in a directory.
     private static final class Overlay extends ClassLoader {
         private final Path classes;
+        private final String packages;
 
-        Overlay(Path classes) {
+        /// @param packages a pattern for the packages below `dev.quorate`
+        Overlay(Path classes, String packages) {
             super(Overlay.class.getClassLoader());
             this.classes = classes;
+            this.packages = packages;
         }
 
         @Override
         protected synchronized Class<?> loadClass(String name, boolean resolve)
                 throws ClassNotFoundException {
-            if (!name.matches("dev\\.quorate\\.(app|cli|daemon|web|tests)\\..*")) {
+            if (!name.matches("dev\\.quorate\\.(" + packages + ").*")) {
                 return super.loadClass(name, resolve);
             }
             Class<?> loaded = findLoadedClass(name);

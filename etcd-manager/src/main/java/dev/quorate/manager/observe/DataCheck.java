@@ -30,7 +30,7 @@ public record DataCheck(DataFiles files, Optional<Finding> finding) {
     boolean appliesTo(DataFiles current) {
         String prefix = finding.map(Finding::scope).orElse(Scope.ALL).prefix;
         DataFiles evidence = files.startingWith(prefix);
-// A result about files that were not listed would never expire.
-return !evidence.equals(DataFiles.NONE) && evidence.equals(current.startingWith(prefix));
+        // A result about files that were not listed would never expire.
+        return !evidence.equals(DataFiles.NONE) && evidence.equals(current.startingWith(prefix));
     }
 }

@@ -129,7 +129,7 @@ final class DataInvariants {
     void check() {
         Member leader = null;
         for (var member : world.raft().members()) {
-            if (member.leads()) {
+            if (member.leads() && !member.alone()) {
                 if (leader != null
                         && leader.data().term() == member.data().term()
                         && leader.data().clusterId() == member.data().clusterId()) {

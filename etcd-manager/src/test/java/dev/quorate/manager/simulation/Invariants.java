@@ -17,6 +17,7 @@ final class Invariants {
     private final DataInvariants data;
     private boolean disabled;
     private boolean services;
+    private Optional<NodeInvariants> nodes = Optional.empty();
 
     Invariants(World world) {
         operations = new OperationInvariants(world);
@@ -33,6 +34,11 @@ final class Invariants {
     /// services keep a real journal, and their tests account for the writes.
     void allowServices() {
         services = true;
+    }
+
+    /// Adds the checks for an adopted cluster.
+    void add(NodeInvariants adopted) {
+        nodes = Optional.of(adopted);
     }
 
     /// Returns the lock epoch of the last journaled membership change.
@@ -88,7 +94,7 @@ final class Invariants {
     ///
     /// @param begins whether its data directory is empty
     void starting(Machine machine, EtcdStartup start, DataDir on, boolean begins) {
-        if (!disabled) {
+        if (!disabled && !machine.hasOwner) {
             data.starting(machine, start, on, begins);
         }
     }
@@ -115,6 +121,7 @@ final class Invariants {
     /// Called before a membership or leadership change is sent.
     void beforeRequest(SimulatedProcess program, Machine machine, MembershipChange change) {
         operations.checkHoldsLock(program);
+        nodes.ifPresent(adopted -> adopted.beforeRequest(program, change));
         if (!services) {
             membership.beforeRequest(program, machine, change);
         }

@@ -44,6 +44,9 @@ final class Machine {
     /// What the last manager has recorded.
     Optional<FencingToken> token = Optional.empty();
 
+    /// Whether a [ModelNode] starts etcd here, with no start guard.
+    boolean hasOwner;
+
     private @Nullable DataDir unmounted;
     private boolean joinedOnVolume;
     private @Nullable DataDir copy;
@@ -196,7 +199,7 @@ final class Machine {
     }
 
     private DataFiles files() {
-        if (data == null || process != null) {
+        if (data == null || (process != null && !hasOwner)) {
             return DataFiles.NONE;
         }
         String stamp = data.memberId() + ":" + data.lastIndex() + ":" + data.corrupt();

@@ -176,4 +176,16 @@ final class Member {
         var since = connectedSince.get(other);
         return since != null && since < when;
     }
+
+    /// Checks whether the owner's flags have bootstrapped this member without peers. It then
+    /// contacts no other member.
+    boolean alone() {
+        return machine.hasOwner && data.config().peers().size() == 1;
+    }
+
+    /// Checks whether this member exchanges no messages with another one, although they may have
+    /// the same cluster ID.
+    boolean isSeparateFrom(Member other) {
+        return alone() && other.data.config().peer(id()).isEmpty();
+    }
 }

@@ -7,6 +7,7 @@ import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.Hosts;
 import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.host.ssh.SshHost;
+import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.state.LockManager;
@@ -136,6 +137,10 @@ public final class ModelProgram {
                 files.write(host, quarantined, target);
             }
         };
+    }
+
+    public NodeHosts nodes(ModelOwner owner, SshHost.Owner manager, DataWriter files) {
+        return new ModelNodeHosts(world, process, owner, manager.claimant(), files);
     }
 
     public FanOut fanOut() {

@@ -5,6 +5,7 @@ import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.simulation.Entry.Change;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -46,6 +47,13 @@ public final class ModelSite implements AutoCloseable {
     /// Returns binaries that exist only by name.
     public static EtcdBinaries binaries(EtcdVersion version) {
         return Simulation.standIns(version);
+    }
+
+    /// Lets other software than Quorate create a cluster on the first hosts.
+    public ModelOwner install(ExternalSpec.Installation installation, int members) {
+        var owner = new ModelOwner(world, installation, members);
+        owner.createCluster();
+        return owner;
     }
 
     public ModelProgram newProgram(String name) {

@@ -28,6 +28,11 @@ final class ModelVersions {
         return running.getOrDefault(machine, world.version());
     }
 
+    /// Records a start by the owner of an adopted cluster.
+    void runs(Machine machine, EtcdVersion version) {
+        running.put(machine, version);
+    }
+
     String storageVersion(Machine machine) {
         return of(machine).minor() < 6 ? "" : "3.%d.0".formatted(cluster);
     }

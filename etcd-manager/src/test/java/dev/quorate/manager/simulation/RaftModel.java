@@ -85,6 +85,8 @@ final class RaftModel {
         return one.responds()
                 && other.responds()
                 && one.data().clusterId() == other.data().clusterId()
+                && !one.isSeparateFrom(other)
+                && !other.isSeparateFrom(one)
                 && world.network().peersOpen(other.machine().index(), one.machine().index());
     }
 
@@ -386,7 +388,7 @@ final class RaftModel {
 
     private void lead(Member candidate, long term, long now) {
         for (var other : members) {
-            if (other != candidate && contact(candidate, other)) {
+            if (other != candidate && !candidate.alone() && contact(candidate, other)) {
                 other.stepDown();
                 other.data().raiseTerm(term);
                 other.hear(candidate, now);

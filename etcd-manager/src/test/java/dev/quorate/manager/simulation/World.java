@@ -347,12 +347,15 @@ final class World {
         DataDir newest = null;
         for (var machine : machines) {
             var data = machine.data().orElse(null);
-            if (data != null && (newest == null || data.appliedIndex() > newest.appliedIndex())) {
+            if (data != null
+                    && !(machine.hasOwner && data.config().peers().size() == 1)
+                    && (newest == null || data.appliedIndex() > newest.appliedIndex())) {
                 newest = data;
             }
         }
         for (var member : raft.members()) {
-            if (newest == null || member.data().appliedIndex() > newest.appliedIndex()) {
+            if (!member.alone()
+                    && (newest == null || member.data().appliedIndex() > newest.appliedIndex())) {
                 newest = member.data();
             }
         }

@@ -1,0 +1,156 @@
+package dev.quorate.manager.simulation;
+
+import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
+import dev.quorate.manager.etcd.Etcd.MembershipChange;
+
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.value.MemberId;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// The installer and the administrator of an adopted cluster. Node N is host `hN`, and its member
+/// is `etcdN`.
+public final class ModelOwner {
+    private static final Duration SUPERVISION_INTERVAL = Duration.ofMillis(500);
+
+    /// etcd accepts a new member once the others have been connected for five seconds.
+    private static final Duration SETTLING = Duration.ofSeconds(9);
+
+    private final World world;
+    private final Installation installation;
+    private final int members;
+    private final List<ModelNode> nodes = new ArrayList<>();
+    private final NodeInvariants invariants;
+
+    ModelOwner(World world, Installation installation, int members) {
+        this.world = world;
+        this.installation = installation;
+        this.members = members;
+        for (Machine machine : world.machines()) {
+            nodes.add(new ModelNode(world, machine, installation, flags(machine.index() + 1)));
+        }
+        invariants = new NodeInvariants(world, nodes);
+        world.invariants().add(invariants);
+    }
+
+    /// kubeadm lists the members that exist when a node joins, so its first node lists only itself.
+    /// Units list all members, and keep the state `new`.
+    private List<String> flags(int node) {
+        boolean kubeadm = installation == Installation.KUBEADM;
+        String peers =
+                IntStream.rangeClosed(1, kubeadm ? node : Math.max(node, members))
+                        .mapToObj(peer -> "etcd%d=%s".formatted(peer, peerUrl(peer)))
+                        .collect(Collectors.joining(","));
+        return List.of(
+                "--name=etcd" + node,
+                "--initial-cluster=" + peers,
+                "--initial-cluster-state=" + (kubeadm && node > 1 ? "existing" : "new"));
+    }
+
+    void createCluster() {
+        supervise();
+        for (int node = 1; node <= members; node++) {
+            if (installation == Installation.KUBEADM && node > 1) {
+                settle();
+                addLearner(node);
+                node(node).start();
+                settle();
+                etcdctl(new MembershipChange.Promote(id(node)));
+            } else {
+                node(node).start();
+            }
+        }
+        settle();
+    }
+
+    private void settle() {
+        world.timeline().runUntil(world.now() + SETTLING.toNanos());
+    }
+
+    private void supervise() {
+        nodes.forEach(ModelNode::supervise);
+        world.timeline().backgroundAfter(SUPERVISION_INTERVAL, this::supervise);
+    }
+
+    public ModelNode node(int number) {
+        return nodes.get(number - 1);
+    }
+
+    NodeInvariants invariants() {
+        return invariants;
+    }
+
+    /// Returns what Quorate has tried to change on the nodes and in the membership, such as `stop
+    /// h1`.
+    public List<String> changes() {
+        return invariants.changes();
+    }
+
+    /// Lets Quorate stop members without regard to the quorum, as after an override.
+    public void acceptOutage() {
+        invariants.acceptOutage();
+    }
+
+    private String peerUrl(int node) {
+        return world.machines().get(node - 1).spec().peerUrl();
+    }
+
+    /// Returns the ID of the node's member, or [MemberId#NONE].
+    public MemberId id(int node) {
+        return world.config()
+                .at(peerUrl(node))
+                .map(peer -> new MemberId(peer.id()))
+                .orElse(MemberId.NONE);
+    }
+
+    /// Returns the nodes that serve as voters of the real cluster.
+    public List<Integer> serving() {
+        world.raft().settle();
+        return world.raft().members().stream()
+                .filter(member -> !member.alone() && world.raft().serves(member))
+                .map(member -> member.machine().index() + 1)
+                .sorted()
+                .toList();
+    }
+
+    public int memberCount() {
+        return world.config().peers().size();
+    }
+
+    public int leader() {
+        return leadingMember().machine().index() + 1;
+    }
+
+    private Member leadingMember() {
+        return world.raft().members().stream()
+                .filter(Member::leads)
+                .min(Comparator.comparing(Member::alone))
+                .orElseThrow();
+    }
+
+    public void addLearner(int node) {
+        etcdctl(new MembershipChange.AddLearner(peerUrl(node)));
+    }
+
+    public void remove(int node) {
+        etcdctl(new MembershipChange.Remove(id(node)));
+    }
+
+    public void moveLeader(int node) {
+        etcdctl(new MembershipChange.MoveLeader(id(node)));
+    }
+
+    private void etcdctl(MembershipChange change) {
+        ChangeOutcome outcome =
+                new MembershipRequest(world, "external", leadingMember().machine(), change)
+                        .handle();
+        if (!(outcome instanceof ChangeOutcome.Done)) {
+            throw new IllegalStateException(change + ": " + outcome);
+        }
+    }
+}
