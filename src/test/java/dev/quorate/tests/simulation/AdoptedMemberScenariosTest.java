@@ -64,8 +64,7 @@ class AdoptedMemberScenariosTest {
                     String plan =
                             story.run(REPLACE + " --dry-run")
                                     .expect(0)
-                                    .out()
-                                    .replaceAll("\\s+", " ")
+                                    .err().replaceAll("\\s+", " ")
                                     .toLowerCase(Locale.ROOT);
 
                     assertThat(plan)

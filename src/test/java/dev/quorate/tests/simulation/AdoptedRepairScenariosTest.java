@@ -67,7 +67,7 @@ class AdoptedRepairScenariosTest {
 
                     story.awaitWhole();
 
-                    assertThat(story.node(2).quarantines()).isOne();
+                    assertThat(story.node(2).quarantines()).isOne(); assertThat(story.events()).as("an election is no reason for an alert").doesNotContain("QUORUM_UNCONFIRMED");
                 });
     }
 

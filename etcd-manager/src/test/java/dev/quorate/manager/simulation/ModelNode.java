@@ -108,13 +108,16 @@ public final class ModelNode {
             }
         } else if (hasProcess()) {
             lastRanAt = world.now();
-        } else if (supervised && installation == Installation.DEBIAN) {
+        } else if (supervised && givesUp()) {
             supervised = false;
             failed = true;
         } else if (supervised && world.now() - lastRanAt >= RESTART_DELAY) {
             launch();
         }
     }
+
+/// Debian's unit has `Restart=on-abnormal`, which covers only signals.
+private boolean givesUp() { return installation == Installation.DEBIAN && !machine.facts().failure().equals(MemberFailure.NONE); }
 
     private void launch() {
         if (hasProcess()) {
@@ -131,6 +134,7 @@ public final class ModelNode {
             machine.process().ifPresent(member -> startedIds.add(member.id()));
         }
     }
+
 
     /// Runs the owner's playbook, which writes the manifest or enables and starts the unit.
     public void start() {

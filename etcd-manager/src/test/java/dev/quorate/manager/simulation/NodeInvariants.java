@@ -1,8 +1,6 @@
 package dev.quorate.manager.simulation;
 
-import dev.quorate.manager.etcd.Etcd.ChangeOutcome;
 import dev.quorate.manager.etcd.Etcd.MembershipChange;
-
 import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.observe.NodeView;
 

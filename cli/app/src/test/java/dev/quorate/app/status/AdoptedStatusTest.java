@@ -28,6 +28,7 @@ import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.MemberId;
@@ -91,9 +92,7 @@ class AdoptedStatusTest {
         assertThat(Health.of(conditions())).isEqualTo(Health.CRITICAL);
         var steps =
                 new ArrayList<>(
-                        List.of(
-                                "quorate member stop h1 -c dev",
-                                "quorate member add -c dev --host h1"));
+                        List.of("quorate member stop h1 -c dev", "quorate member add h1 -c dev"));
         if (id != CLUSTER_ID) {
             // The owner may have reused the node.
             steps.add("quorate cluster apply -c dev -f SPEC");
@@ -353,7 +352,12 @@ class AdoptedStatusTest {
                                         ExternalSpec.host(
                                                 "h" + node, "192.0.2." + node, Optional.empty()))
                                 .toList());
-        var spec = new AdoptedSpec("dev", access, cluster.spec().policies());
+        var spec =
+                new AdoptedSpec(
+                        "dev",
+                        access,
+                        cluster.spec().policies(),
+                        ClusterSpec.ReplacementSettings.OFF);
         var probe = new LiveStatus.Probe(observe(), certificates, ClusterFacts.Checks.NONE);
         var backups = FactReader.backups(cluster.state(), spec, true, () -> now);
         return StatusRules.conditions(

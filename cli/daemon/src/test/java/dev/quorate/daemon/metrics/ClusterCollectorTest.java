@@ -201,7 +201,11 @@ class ClusterCollectorTest {
                         Optional.empty(),
                         ExternalSpec.Installation.OTHER);
         collector.observed(
-                new AdoptedSpec("dev", access, cluster.spec().policies()),
+                new AdoptedSpec(
+                        "dev",
+                        access,
+                        cluster.spec().policies(),
+                        ClusterSpec.ReplacementSettings.OFF),
                 cluster.view(3),
                 Duration.ZERO);
         active = List.of(Condition.of(Reason.CERTIFICATE_EXPIRING, "from the previous daemon"));
