@@ -64,7 +64,8 @@ class AdoptedMemberScenariosTest {
                     String plan =
                             story.run(REPLACE + " --dry-run")
                                     .expect(0)
-                                    .err().replaceAll("\\s+", " ")
+                                    .err()
+                                    .replaceAll("\\s+", " ")
                                     .toLowerCase(Locale.ROOT);
 
                     assertThat(plan)

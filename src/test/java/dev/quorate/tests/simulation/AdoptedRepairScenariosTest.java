@@ -67,7 +67,10 @@ class AdoptedRepairScenariosTest {
 
                     story.awaitWhole();
 
-                    assertThat(story.node(2).quarantines()).isOne(); assertThat(story.events()).as("an election is no reason for an alert").doesNotContain("QUORUM_UNCONFIRMED");
+                    assertThat(story.node(2).quarantines()).isOne();
+                    assertThat(story.events())
+                            .as("an election is no reason for an alert")
+                            .doesNotContain("QUORUM_UNCONFIRMED");
                 });
     }
 

@@ -76,9 +76,14 @@ record AdoptedPlanner(PlanContext context) {
         };
     }
 
-private Decision withQuorum(Supplier<Decision> next) { Optional<Refuse> noQuorum = checks().noQuorum();
-if (noQuorum.isPresent() && context.operation().unattended()) { return context.waitFor("waiting for a leader election", PlanContext.TIMEOUT, noQuorum.get()); }
-return noQuorum.or(checks()::minority).map(context::refuseOrWait).orElseGet(next); }
+    private Decision withQuorum(Supplier<Decision> next) {
+        Optional<Refuse> noQuorum = checks().noQuorum();
+        if (noQuorum.isPresent() && context.operation().unattended()) {
+            return context.waitFor(
+                    "waiting for a leader election", PlanContext.TIMEOUT, noQuorum.get());
+        }
+        return noQuorum.or(checks()::minority).map(context::refuseOrWait).orElseGet(next);
+    }
 
     private Decision rejoin(MemberId old, String reason) {
         Optional<HostView> host =

@@ -23,7 +23,8 @@ record ProcessPlanner(PlanContext context) {
     /// Starts every intact member before reporting one that cannot start, because the intact
     /// members may form a quorum.
     Decision start(List<String> hosts) {
-        var ended = chosen(hosts).stream().filter(ProcessPlanner::isDown).toList(); var settled = settled(chosen(hosts).stream().filter(host -> !isDown(host)).toList());
+        var ended = chosen(hosts).stream().filter(ProcessPlanner::isDown).toList();
+        var settled = settled(chosen(hosts).stream().filter(host -> !isDown(host)).toList());
         var intact = context.nextToStart(ended.stream(), settled instanceof Wait);
         if (intact.isPresent()) {
             return context.resume(
@@ -78,7 +79,8 @@ record ProcessPlanner(PlanContext context) {
     Decision restart(List<String> hosts, boolean accepted) {
         var pending = chosen(hosts).stream().filter(this::notYetRestarted).toList();
         for (var host : chosen(hosts)) {
-            if (isDown(host)) { return context.startable(host)
+            if (isDown(host)) {
+                return context.startable(host)
                         ? context.resume(host, "the member is being restarted")
                         : cannotStart(host);
             }
@@ -117,16 +119,19 @@ record ProcessPlanner(PlanContext context) {
                         .toList();
     }
 
-/// The owner of an adopted node keeps restarting etcd, even if its data is lost or corrupt.
-private static boolean isDown(HostView host) { boolean unusable = host.data() != Data.PRESENT || host.exitCause().filter(HostView.ExitCause::corrupt).isPresent();
-return !host.running() || (host.node().isPresent() && unusable); }
+    /// The owner of an adopted node keeps restarting etcd, even if its data is lost or corrupt.
+    private static boolean isDown(HostView host) {
+        boolean unusable =
+                host.data() != Data.PRESENT
+                        || host.exitCause().filter(HostView.ExitCause::corrupt).isPresent();
+        return !host.running() || (host.node().isPresent() && unusable);
+    }
 
     private static boolean isHealthy(HostView host) {
         return host.answered()
                 .filter(status -> status.linearizable() || status.learner())
                 .isPresent();
     }
-
 
     /// Checks the recorded starts as well as the start time. A process's start time is derived from
     /// the boot time in whole seconds, so a new process can appear older than the request.

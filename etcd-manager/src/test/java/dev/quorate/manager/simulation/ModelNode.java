@@ -1,6 +1,7 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.host.HostFacts;
+import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.node.NodeFacts;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.NodeView;
@@ -116,8 +117,11 @@ public final class ModelNode {
         }
     }
 
-/// Debian's unit has `Restart=on-abnormal`, which covers only signals.
-private boolean givesUp() { return installation == Installation.DEBIAN && !machine.facts().failure().equals(MemberFailure.NONE); }
+    /// Debian's unit has `Restart=on-abnormal`, which covers only signals.
+    private boolean givesUp() {
+        return installation == Installation.DEBIAN
+                && !machine.facts().failure().equals(MemberFailure.NONE);
+    }
 
     private void launch() {
         if (hasProcess()) {
@@ -134,7 +138,6 @@ private boolean givesUp() { return installation == Installation.DEBIAN && !machi
             machine.process().ifPresent(member -> startedIds.add(member.id()));
         }
     }
-
 
     /// Runs the owner's playbook, which writes the manifest or enables and starts the unit.
     public void start() {
