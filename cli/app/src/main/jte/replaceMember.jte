@@ -8,9 +8,13 @@ If the member's data is lost or corrupt, and the other members have quorum, repl
 ```sh
 @if(owner.installation() == KUBEADM)
 mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/manifests/kube-apiserver.yaml /etc/kubernetes/
+find /etc/kubernetes/manifests -name etcd.yaml -exec mv {} /etc/kubernetes/ \;  # if Quorate has already stopped etcd
 while pidof etcd kube-apiserver; do echo "Waiting for the kubelet to stop these processes"; sleep 2; done
 @else
 systemctl disable --now ${owner.unit()}
+@endif
+@if(owner.installation().usesSystemd())
+rm -f /etc/systemd/system/${owner.unit()}.d/zz-quorate-restore.conf && systemctl daemon-reload  # if Quorate has blocked the unit
 @endif
 @if(owner.installation() == RKE2)
 rke2-killall.sh  # etcd's pod outlives the unit

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RecordingWriter;
@@ -91,6 +92,11 @@ class SystemdMembersIT {
             RunningCommand daemon = prod.startDaemon();
             corrupt(node(3));
             prod.awaitRepairs(daemon, 1);
+            // This node now starts with the ID of its first member, and exits with code 0.
+            leader.succeed(
+                    "systemctl kill -s STOP etcd; rm -r /var/lib/etcd/default/member; systemctl"
+                            + " kill -s KILL etcd");
+            prod.awaitRepairs(daemon, 2);
             assertHasAll(writer);
         }
 
@@ -168,6 +174,31 @@ class SystemdMembersIT {
         }
         node(2).succeed("mkdir /run/cluster-api");
         prod.run("member replace h3 --yes").expectRefusal(6, "Cluster API manages the members");
+    }
+
+    @Test
+    void recoversAQuorumThatIsLostDuringARepair() throws Exception {
+        etcd = SystemdEtcd.start(Style.YAML, AdoptedRelease.VERSION);
+        etcd.adopt(quorate);
+        etcdctl(1, "put config kept");
+        // As on kubeadm's first node, the settings name no other member.
+        node(1).succeed("sed -i 's/^\\(initial-cluster: [^,]*\\).*/\\1/' /etc/main.yaml");
+        prod.killAfter("Removed h1", "member replace h1 --yes");
+        prod.run("cluster status");
+        etcd.wipe(node(2));
+
+        assertThat(prod.run("dr recover-quorum --confirm prod").expect(0).err())
+                .containsIgnoringWhitespaces("become members again: h1");
+
+        assertThat(etcdctl(1, "get config --print-value-only")).isEqualTo("kept");
+        assertThat(
+                        new StoredClusterState(quorate.stateRoot().resolve("clusters/prod"))
+                                .journal()
+                                .open())
+                .isEmpty();
+        etcd.wipe(node(3));
+        assertThat(prod.run("member replace h3 --yes").expect(0).out())
+                .contains("3/3 members healthy");
     }
 
     @Test

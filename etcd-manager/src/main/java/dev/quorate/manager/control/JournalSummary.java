@@ -26,6 +26,9 @@ import java.util.Optional;
 /// Summarizes a journal for the planner. The journal is read often and changes rarely, so the
 /// summary is cached and extended as an operation writes entries.
 public final class JournalSummary {
+    /// The kind of the unplanned operation that restores an adopted cluster in place.
+    public static final String EXTERNAL_RESTORE = "restore";
+
     private static final int NUMBER_DIGITS_MAX = 9;
 
     private final List<JoinRequest> joins;
@@ -67,6 +70,8 @@ public final class JournalSummary {
                 summary.remediation.add(operation.intent(), entries);
                 summary.rollouts.add(operation.intent(), entries);
                 summary.rollouts.endRun();
+            } else if (operation.kind().equals(EXTERNAL_RESTORE)) {
+                summary.remediation.afterRestore();
             }
         }
         return summary;

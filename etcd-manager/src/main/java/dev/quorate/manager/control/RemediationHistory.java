@@ -112,12 +112,11 @@ final class RemediationHistory {
     /// @param entries the entries of one operation, in order
     void add(Intent intent, List<JournalEntry> entries) {
         if (intent instanceof Intent.Restore) {
-            // The failures of the members before a restore must not limit the repair of the new
-            // ones.
-            restarts.clear();
-            stopped.clear();
-            replacements.clear();
-            additions.clear();
+            afterRestore();
+        }
+        if (intent instanceof Intent.Stop stop && stop.hosts().contains(rejoin.host())) {
+            // This needs no step if the repair has already stopped etcd.
+            rejoin = RejoinProgress.NONE;
         }
         for (var entry : entries) {
             applied = entry.members().or(() -> applied);
@@ -147,6 +146,15 @@ final class RemediationHistory {
                 rejoin = rejoin.afterClose();
             }
         }
+    }
+
+    /// The failures of the members before a restore must not limit the repair of the new ones.
+    void afterRestore() {
+        restarts.clear();
+        stopped.clear();
+        replacements.clear();
+        additions.clear();
+        rejoin = RejoinProgress.NONE;
     }
 
     RemediationState remediation(

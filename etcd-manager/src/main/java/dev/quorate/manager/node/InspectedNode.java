@@ -38,10 +38,20 @@ record InspectedNode(
                 .orElse(new ProbeResult.NoResponse("the member does not respond"));
     }
 
-    HostView view(MemberFailure failure, NodeView.Obstacles obstacles, Instant now) {
+    /// @param obsolete the last result of [#obsoleteLog]
+    HostView view(
+            MemberFailure failure,
+            NodeView.Obstacles obstacles,
+            Optional<MemberId> obsolete,
+            Instant now) {
         NodeFacts.Settings settings = facts.settings();
         var contents =
-                new NodeView.Contents(recorded().isPresent(), emptied(), reachedIndex(), separate);
+                new NodeView.Contents(
+                        recorded().isPresent(),
+                        emptied(),
+                        obsolete.isPresent() && obsolete.equals(idInLog()),
+                        reachedIndex(),
+                        separate);
         var node =
                 new NodeView(
                         settings.member(),
@@ -86,6 +96,15 @@ record InspectedNode(
                                 facts.settings().peerUrl(),
                                 facts.storage().mounts(),
                                 status.appliedIndex()));
+    }
+
+    /// Returns the member ID in a log on which Quorate must not start etcd.
+    Optional<MemberId> obsoleteLog() {
+        return hasMembersLog() && !emptied() ? Optional.empty() : idInLog();
+    }
+
+    private Optional<MemberId> idInLog() {
+        return facts.log().writer().map(HostFacts.Writer::member);
     }
 
     private Optional<MemberView> member() {
@@ -157,8 +176,10 @@ record InspectedNode(
     /// The end of the log does not count, because its last entries may never have been committed.
     private long reachedIndex() {
         long snapshot = facts.log().snapshotIndex();
-        if (recorded().isPresent() && hasMembersLog() && !facts.log().restored() && !emptied()) {
-            return Math.max(snapshot, recorded().get().appliedIndex());
+        boolean sameLog =
+                before.isPresent() && idInLog().equals(Optional.of(before.get().member()));
+        if (sameLog && !facts.log().restored() && !emptied()) {
+            return Math.max(snapshot, before.get().appliedIndex());
         }
         return snapshot;
     }

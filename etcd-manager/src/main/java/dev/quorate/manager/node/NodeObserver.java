@@ -39,7 +39,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -78,7 +77,9 @@ public final class NodeObserver {
     public ClusterView addNodes(ClusterView api, ExternalSpec access, Observer.Purpose purpose)
             throws IOException, InterruptedException {
 
-        NodeRecords records = NodeRecords.file(state).readIfValid().orElse(NodeRecords.NONE);
+        NodeRecords records = NodeRecords.read(state);
+        boolean listIsCertain = api.speaksFor(access.hosts().size());
+        var obsolete = new HashMap<>(records.obsolete());
         List<Inspection> inspected =
                 fanOut.map(access.hosts(), host -> inspections.of(host, api, purpose));
         if (Thread.interrupted()) {
@@ -113,18 +114,25 @@ public final class NodeObserver {
                             facts.changing(),
                             facts.runsKubeadm(),
                             facts.token().isPresent());
-            hosts.add(diagnosis.mark(node.view(inspection.failure(), obstacles, clock.instant())));
+            if (listIsCertain) {
+                obsolete.compute(host.name(), (_, _) -> node.obsoleteLog().orElse(null));
+            }
+            hosts.add(
+                    diagnosis.mark(
+                            node.view(
+                                    inspection.failure(),
+                                    obstacles,
+                                    Optional.ofNullable(obsolete.get(host.name())),
+                                    clock.instant())));
             node.served().ifPresent(served -> serving.put(host.name(), served));
         }
-        // A minority of the nodes may be an emptied one that serves alone.
-        if (2 * api.voters().size() > hosts.size()) {
-            remember(records, serving);
+        if (listIsCertain) {
+            write(records.updated(serving, obsolete, clock.instant()));
         }
         return api.withNodes(hosts);
     }
 
-    private void remember(NodeRecords records, Map<String, Served> serving) throws IOException {
-        Optional<NodeRecords> updated = records.updated(serving, clock.instant());
+    private void write(Optional<NodeRecords> updated) throws IOException {
         if (updated.isPresent() && state.writable()) {
             NodeRecords.file(state).write(updated.get(), StateStore.Durability.DEFERRED);
         }

@@ -4,6 +4,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -15,13 +16,20 @@ import java.util.Optional;
 /// looks like lost data, and the data that etcd creates after a loss looks like the member's own.
 ///
 /// @param nodes by host name
-public record NodeRecords(int format, Instant at, Map<String, Served> nodes) {
-    static final NodeRecords NONE = new NodeRecords(1, Instant.EPOCH, Map.of());
+/// @param obsolete the member ID in the log of each node that had no member's log
+/// @param incarnation the records do not apply after a restore
+public record NodeRecords(
+        int format,
+        String incarnation,
+        Instant at,
+        Map<String, Served> nodes,
+        Map<String, MemberId> obsolete) {
 
     private static final Duration WRITE_INTERVAL = Duration.ofSeconds(10);
 
     public NodeRecords {
         nodes = Map.copyOf(nodes);
+        obsolete = Map.copyOf(obsolete);
     }
 
     /// @param mounts the mount points, which unlike device numbers outlast a reboot
@@ -38,12 +46,21 @@ public record NodeRecords(int format, Instant at, Map<String, Served> nodes) {
         return state.record("nodes.json", NodeRecords.class);
     }
 
+    static NodeRecords read(StoredClusterState state) throws IOException {
+        String current = state.record().incarnation();
+        return file(state)
+                .readIfValid()
+                .filter(records -> records.incarnation.equals(current))
+                .orElse(new NodeRecords(1, current, Instant.EPOCH, Map.of(), Map.of()));
+    }
+
     Optional<Served> of(String host) {
         return Optional.ofNullable(nodes.get(host));
     }
 
     /// Returns the records with new observations, if those are worth a write.
-    Optional<NodeRecords> updated(Map<String, Served> seen, Instant now) {
+    Optional<NodeRecords> updated(
+            Map<String, Served> seen, Map<String, MemberId> nowObsolete, Instant now) {
         var all = new HashMap<>(nodes);
         all.putAll(seen);
         boolean moved =
@@ -53,6 +70,8 @@ public record NodeRecords(int format, Instant at, Map<String, Served> nodes) {
         boolean due =
                 !all.equals(nodes)
                         && Duration.between(at, now).abs().compareTo(WRITE_INTERVAL) >= 0;
-        return moved || due ? Optional.of(new NodeRecords(format, now, all)) : Optional.empty();
+        return moved || due || !nowObsolete.equals(obsolete)
+                ? Optional.of(new NodeRecords(format, incarnation, now, all, nowObsolete))
+                : Optional.empty();
     }
 }

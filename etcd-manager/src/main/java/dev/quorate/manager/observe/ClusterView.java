@@ -63,6 +63,12 @@ public record ClusterView(
         return !endpoints.isEmpty();
     }
 
+    /// Returns whether the member list is confirmed, and has more voters than half of an adopted
+    /// cluster's nodes. A smaller cluster may be an emptied node that serves alone.
+    public boolean speaksFor(int nodes) {
+        return membership.filter(Membership::confirmed).isPresent() && 2 * voters().size() > nodes;
+    }
+
     /// Returns the view of an adopted cluster together with its nodes.
     public ClusterView withNodes(List<HostView> nodes) {
         return with(membership, nodes);

@@ -7,6 +7,7 @@ import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.spec.HostSpec;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +56,7 @@ public final class DataDiagnosis implements AutoCloseable {
     private final FanOut fanOut;
     private final MonotonicClock clock;
     private final Map<String, Attempts> attempts = new ConcurrentHashMap<>();
+    private final Map<String, DataCheck> discarded = new ConcurrentHashMap<>();
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile Runnable cancel = () -> {};
 
@@ -139,6 +141,7 @@ public final class DataDiagnosis implements AutoCloseable {
         for (HostView host : view.hosts()) {
             if (host.answered().isPresent()) {
                 attempts.remove(host.name());
+                discarded.remove(host.name());
             }
             long recent =
                     restarts.getOrDefault(host.name(), List.of()).stream()
@@ -239,7 +242,9 @@ public final class DataDiagnosis implements AutoCloseable {
                 return;
             }
             var check = new DataCheck(before, reader.read(hosts, host, before));
-            if (check.appliesTo(hosts.files(host))) {
+            DataFiles after = hosts.files(host);
+            if (check.appliesTo(after)
+                    || confirms(discarded.put(host.name(), check), check, after)) {
                 results.writeDataCheck(host.name(), check);
             }
         } catch (IOException | UncheckedIOException | OperatorException failed) {
@@ -253,6 +258,16 @@ public final class DataDiagnosis implements AutoCloseable {
         } finally {
             backOff(host.name());
         }
+    }
+
+    /// An owner may restart etcd during every copy. Two copies with the same finding and sizes were
+    /// not torn by chance.
+    private static boolean confirms(
+            @Nullable DataCheck earlier, DataCheck check, DataFiles current) {
+        return earlier != null
+                && check.finding().isPresent()
+                && earlier.finding().equals(check.finding())
+                && earlier.files().sizes().equals(current.sizes());
     }
 
     private void backOff(String host) {

@@ -40,17 +40,28 @@ public record NodeView(
     /// @param version of the binary or the image, which a running process may not have yet
     /// @param staticPod whether the kubelet runs etcd
     /// @param runsApi whether the kubelet also runs an API server
-    public record Setup(EtcdVersion version, String dataDir, boolean staticPod, boolean runsApi) {}
+    /// @param startsAtBoot false for a disabled unit
+    public record Setup(
+            EtcdVersion version,
+            String dataDir,
+            boolean staticPod,
+            boolean runsApi,
+            boolean startsAtBoot) {}
 
     /// What the node's data is, compared with what Quorate has seen there before.
     ///
     /// @param recorded whether Quorate has seen the current member serve from this node
     /// @param emptied whether etcd has created new data after the member's data was lost
+    /// @param obsolete whether the log was that of no member when Quorate last saw the member list
     /// @param reachedIndex a Raft index that this data is known to have reached
     /// @param separate present if the node serves a cluster of its own
     public record Contents(
-            boolean recorded, boolean emptied, long reachedIndex, Optional<Separate> separate) {
-        public static final Contents NONE = new Contents(false, false, 0, Optional.empty());
+            boolean recorded,
+            boolean emptied,
+            boolean obsolete,
+            long reachedIndex,
+            Optional<Separate> separate) {
+        public static final Contents NONE = new Contents(false, false, false, 0, Optional.empty());
     }
 
     /// A cluster that has its own quorum.
@@ -89,5 +100,33 @@ public record NodeView(
     /// Returns the node after a start or a stop, for a preview.
     public NodeView after(Activity next) {
         return new NodeView(member, peerUrl, setup, next, Contents.NONE, obstacles);
+    }
+
+    /// Returns clauses for a plan, each after a semicolon.
+    public String notesOnStop() {
+        Setup owner = setup.orElseThrow();
+        var notes =
+                new StringBuilder(
+                        owner.staticPod()
+                                ? "; this restarts the kubelet, and moves etcd's manifest to"
+                                        + " .quorate-stopped until Quorate starts etcd"
+                                : "; a drop-in blocks the unit until Quorate starts it");
+        if (contents.separate().isPresent()) {
+            notes.append(
+                    "; the node serves a separate cluster, whose writes will be only in the"
+                            + " quarantine");
+        }
+        if ((contents.separate().isPresent() || contents.emptied()) && !owner.runsApi()) {
+            notes.append(
+                    "; restart the clients that may have cached its data, such as API servers");
+        }
+        return notes.toString();
+    }
+
+    /// See [#notesOnStop].
+    public String notesOnStart() {
+        return setup.orElseThrow().startsAtBoot()
+                ? ""
+                : "; the unit is disabled, so enable it if etcd should start at boot";
     }
 }

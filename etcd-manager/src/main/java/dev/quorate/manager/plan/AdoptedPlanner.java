@@ -13,6 +13,7 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanResult;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.RejoinProgress;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -52,10 +53,7 @@ record AdoptedPlanner(PlanContext context) {
             case Intent.MoveLeader _ ->
                     withQuorum(() -> new ReconcilePlanner(context).moveLeader().orElseThrow());
             case Intent.Defragment defragment -> new DefragPlanner(context, defragment).decide();
-            case Intent.Start(var hosts) ->
-                    unusable(hosts)
-                            .or(() -> unblock(hosts))
-                            .orElseGet(() -> processes.start(hosts));
+            case Intent.Start(var hosts) -> start(hosts);
             case Intent.Stop(var hosts, var accepted) ->
                     unusable(hosts).orElseGet(() -> processes.stop(hosts, accepted));
             case Intent.Restart(var hosts, var accepted) ->
@@ -91,7 +89,25 @@ record AdoptedPlanner(PlanContext context) {
         if (host.isEmpty()) {
             return checks().notInSpec("the new member");
         }
+        if (context.operation().unattended() && removedByOwner(host.get(), old)) {
+            return new Refuse(
+                    ErrorCode.REMOVED_OUTSIDE,
+                    "the interrupted repair of node %s is not resumed, because its member was removed outside Quorate"
+                            .formatted(host.get().name()),
+                    Subcommand.MEMBER_ADD.on(context.spec().name()).with(host.get().name()));
+        }
         return new RejoinPlanner(context, host.get(), old).decide(reason);
+    }
+
+    private boolean removedByOwner(HostView host, MemberId old) {
+        RejoinProgress progress = context.history().remediation().rejoin();
+        if (!host.reachable()
+                || context.memberAt(host).isPresent()
+                || progress.isAt(host.name(), RejoinProgress.Stage.REMOVED)) {
+            return false;
+        }
+        return !old.equals(MemberId.NONE)
+                || progress.isAt(host.name(), RejoinProgress.Stage.JOINING);
     }
 
     private Stream<HostView> named(List<String> hosts) {
@@ -113,6 +129,18 @@ record AdoptedPlanner(PlanContext context) {
             }
         }
         return Optional.empty();
+    }
+
+    /// A lost node must not keep the others down, so it is reported last.
+    private Decision start(List<String> hosts) {
+        Decision next = unblock(hosts).orElseGet(() -> new ProcessPlanner(context).start(hosts));
+        return next instanceof Refuse
+                ? named(hosts)
+                        .flatMap(host -> NodeChecks.uninspected(host).stream())
+                        .findFirst()
+                        .map(Decision.class::cast)
+                        .orElse(next)
+                : next;
     }
 
     /// Completes an interrupted start or stop. The member runs, but might not after its next exit.
@@ -142,7 +170,7 @@ record AdoptedPlanner(PlanContext context) {
         return learners.promote(member.get());
     }
 
-    /// Leaves the data in place. With the log of a removed member, etcd exits if it is ever
+    /// Leaves the data in place. Without a log, etcd could bootstrap a cluster if it is ever
     /// unblocked.
     private Decision remove(Intent.Remove request) {
         Optional<MemberView> found = context.view().member(request.target());
@@ -200,6 +228,6 @@ record AdoptedPlanner(PlanContext context) {
         if (!access.restorableOnHosts()) {
             return Remedy.check("stop etcd on %s, and keep it from starting".formatted(place));
         }
-        return Remedy.shell("sudo " + access.stopCommand()).comment("on " + place);
+        return Remedy.shell("sudo " + access.stopMemberCommand()).comment("on " + place);
     }
 }

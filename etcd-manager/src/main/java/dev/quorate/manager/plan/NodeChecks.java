@@ -15,6 +15,7 @@ import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
 import java.util.Optional;
@@ -285,6 +286,21 @@ record NodeChecks(PlanContext context) {
                             .then(command(Subcommand.MEMBER_STOP).with(host.name()))
                             .then(command(Subcommand.MEMBER_REPLACE).with(host.name())));
         }
+        boolean inRepair = context.history().remediation().rejoin().host().equals(host.name());
+        if (separate.isEmpty()
+                && host.running()
+                && host.hasLogOf(MemberId.NONE)
+                && context.memberAt(host).isEmpty()
+                && !inRepair) {
+            return refuse(
+                    ErrorCode.HOST_OCCUPIED,
+                    "node %s runs %s, which is another cluster"
+                            .formatted(host.name(), host.identity().orElseThrow().owner()),
+                    command(Subcommand.MEMBER_STOP)
+                            .with(host.name())
+                            .comment("if nothing uses that etcd")
+                            .then(Remedy.RETRY));
+        }
         if (host.answered().isEmpty()
                 && host.data() != HostView.Data.NONE
                 && node.contents().reachedIndex() > index) {
@@ -298,8 +314,8 @@ record NodeChecks(PlanContext context) {
                             .then(
                                     Remedy.check(
                                             "compare the node's data with the cluster; if it is"
-                                                + " obsolete, move the directory `member` out of "
-                                                    + directory))
+                                                    + " obsolete, move `member` out of %s, and any separate log too"
+                                                            .formatted(directory)))
                             .then(command(Subcommand.MEMBER_REPLACE).with(host.name())));
         }
         return Optional.empty();

@@ -166,6 +166,9 @@ record PlanContext(
     /// Returns whether the host's identity record names a current member. Without a confirmed
     /// member list, it is assumed to.
     boolean belongs(HostView host) {
+        if (host.node().isPresent() && !view.speaksFor(view.hosts().size())) {
+            return !host.requireNode().contents().obsolete();
+        }
         var identity = host.identity();
         var list = view.membership().filter(seen -> seen.confirmed());
         if (identity.isEmpty() || list.isEmpty()) {

@@ -72,23 +72,15 @@ record QuorumGuard(String cluster, ClusterView view) {
                         reason));
     }
 
-    /// Adds what a stop does to a node of an adopted cluster.
+    /// Adds what the operator should know about a stop or a start on a node of an adopted cluster.
     private String withSideEffects(PlanStep step, String reason) {
-        if (!view.adopted() || !(step instanceof StopMember stop)) {
-            return reason;
+        if (view.adopted() && step instanceof StopMember stop) {
+            return reason + view.host(stop.host()).orElseThrow().requireNode().notesOnStop();
         }
-        boolean staticPod =
-                view.host(stop.host())
-                        .orElseThrow()
-                        .requireNode()
-                        .setup()
-                        .orElseThrow()
-                        .staticPod();
-        return reason
-                + (staticPod
-                        ? "; this restarts the kubelet, and moves etcd's manifest to"
-                                + " .quorate-stopped until Quorate starts etcd"
-                        : "; a drop-in blocks the unit until Quorate starts it");
+        if (view.adopted() && step instanceof StartMember start) {
+            return reason + view.host(start.host()).orElseThrow().requireNode().notesOnStart();
+        }
+        return reason;
     }
 
     /// Like [#check], but leaves the stop before a removal to the operator.

@@ -21,6 +21,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.Set;
 
 /// Gives a node of an adopted cluster a new member, with the same name and the owner's unchanged
 /// settings:
@@ -61,11 +62,11 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
             return join(member.get());
         }
         if (member.isEmpty()) {
-            return clear(reason + warnings()).orElseGet(this::add);
+            return clear(reason + mountWarning()).orElseGet(this::add);
         }
         var removal = new PlanStep.RemoveMember(old, member.get().member().label());
         return context.yieldLeadership(member.get(), reason)
-                .orElseGet(() -> context.guard().check(removal, reason + warnings()));
+                .orElseGet(() -> context.guard().check(removal, reason + mountWarning()));
     }
 
     private NodeView node() {
@@ -76,20 +77,9 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         return node().setup().orElseThrow();
     }
 
-    private String warnings() {
-        var text = new StringBuilder();
-        if (node().contents().separate().isPresent()) {
-            text.append(
-                    "; the node serves a separate cluster, whose writes will be only in the"
-                            + " quarantine");
-            if (!setup().runsApi()) {
-                text.append("; restart the clients that have used it, such as API servers");
-            }
-        }
-        if (!host.diagnostics().otherVolume().isEmpty()) {
-            text.append("; a volume may not be mounted: ").append(host.diagnostics().otherVolume());
-        }
-        return text.toString();
+    private String mountWarning() {
+        String change = host.diagnostics().otherVolume();
+        return change.isEmpty() ? "" : "; a volume may not be mounted: " + change;
     }
 
     private Optional<Decision> block(String reason) {
@@ -211,7 +201,14 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
                         .filter(seen -> seen.healthy() && !seen.equals(voter))
                         .min(Comparator.comparing(context::leads));
         if (compared || other.isEmpty()) {
-            return new Converged(context.healthyVoters());
+            // An alarm outlives the member that has raised it.
+            Set<String> alarms = context.view().alarms().keySet();
+            return new Converged(
+                    context.healthyVoters()
+                            + (alarms.isEmpty()
+                                    ? ""
+                                    : ", but etcd rejects writes until the %s alarm is disarmed"
+                                            .formatted(String.join(" and ", alarms))));
         }
         Membership.Member reference = other.get().member();
         return context.guard()

@@ -125,6 +125,15 @@ public record ExternalSpec(
                 .orElse("sh -c 'mv /etc/kubernetes/manifests/*.yaml /etc/kubernetes/'");
     }
 
+    /// Like [#stopCommand], but for a member that may join again. Quorate finds a manifest in that
+    /// directory.
+    public String stopMemberCommand() {
+        return systemdUnit().isPresent()
+                ? stopCommand()
+                : "sh -c 'cd /etc/kubernetes/manifests && mkdir -p .quorate-stopped && mv etcd.yaml"
+                        + " .quorate-stopped/'";
+    }
+
     /// Returns the commands that save the writes of nodes that have outlived an in-place restore.
     ///
     /// @param restored the revision that was restored

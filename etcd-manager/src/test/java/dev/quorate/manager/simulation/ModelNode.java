@@ -254,7 +254,8 @@ public final class ModelNode {
                         "etcd" + (machine.index() + 1),
                         configuredPeerUrl,
                         List.of(machine.spec().clientUrl()),
-                        new NodeView.Setup(version, "/var/lib/etcd", staticPod(), staticPod()),
+                        new NodeView.Setup(
+                                version, "/var/lib/etcd", staticPod(), staticPod(), true),
                         Optional.of(
                                 new NodeFacts.Certificate("/etc/etcd/peer.crt", certificateExpiry)),
                         membershipOwner);

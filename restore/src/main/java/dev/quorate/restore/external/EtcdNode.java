@@ -3,6 +3,7 @@ package dev.quorate.restore.external;
 import dev.quorate.Deadline;
 import dev.quorate.Remedy;
 import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
@@ -60,6 +61,16 @@ public interface EtcdNode {
     /// Returns whether Quorate stops and starts a Kubernetes API server on this node.
     default boolean runsApi() {
         return false;
+    }
+
+    default boolean startsAtBoot() {
+        return true;
+    }
+
+    /// Returns whether Quorate has stopped etcd, as it does before it removes a member.
+    default boolean blocked() throws IOException, InterruptedException {
+        return shell().call("inspect etcd", "activity", etcd())
+                .equals(NodeView.Activity.BLOCKED.name());
     }
 
     /// Stops any Kubernetes components, also across reboots.

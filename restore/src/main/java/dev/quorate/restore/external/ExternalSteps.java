@@ -10,6 +10,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.JournalSummary;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.Phase;
@@ -42,7 +43,7 @@ public final class ExternalSteps {
                     "quarantine the old data and install the restored data",
                     "Quarantined the old data and installed the restored data");
 
-    private static final String KIND = "restore";
+    private static final String KIND = JournalSummary.EXTERNAL_RESTORE;
 
     /// How long to wait for the remaining members once there is a quorum. They may be unreachable
     /// from this machine.

@@ -78,7 +78,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
             Remedy putBack =
                     ExternalNode.on(host, "install -D -m 600 FILE " + STOPPED_ETCD)
                             .comment(
-                                    "on node %s, if you have moved the manifest to FILE; etcd stays stopped"
+                                    "on node %s, if you have moved it to FILE; move the other manifests back too"
                                             .formatted(host.name()));
             Remedy join =
                     Remedy.shell("sudo " + PRINT_JOIN_COMMAND)

@@ -134,6 +134,12 @@ public final class NodeDriver implements InPlaceDriver {
                             + (api ? "the API servers start" : "the restore finishes")
                             + " only after Quorate has verified the restored etcd.");
         }
+        List<String> rejoining = nodes.withoutMember(view);
+        if (!rejoining.isEmpty()) {
+            notes.add(
+                    "These nodes are not in the member list, and become members again: %s. To leave one out, remove it from `hosts` in the spec."
+                            .formatted(String.join(", ", rejoining)));
+        }
         if (!omitted.isEmpty()) {
             notes.add(
                     "These are left out and removed from the spec: %s. If they return with their data, they can serve it until you stop them. The cluster has %s until you add nodes back; the result shows how."

@@ -180,7 +180,9 @@ public record Nodes(
         for (var node : usable) {
             var own = members.stream().filter(member -> member.runsOn(node, ids)).findFirst();
             var url = node.member().peerUrl();
-            if (own.isEmpty() && members.stream().noneMatch(member -> member.wasJoinedBy(node))) {
+            if (own.isEmpty()
+                    && members.stream().noneMatch(member -> member.wasJoinedBy(node))
+                    && !node.blocked()) {
                 throw wrongHosts(
                         cluster,
                         "etcd on node %s (%s) is not a known member of the cluster"
@@ -261,6 +263,16 @@ public record Nodes(
                                                     "REASON")));
         }
         return List.copyOf(omitted.keySet());
+    }
+
+    /// Returns the nodes whose members were removed, as by an unfinished repair. A restore makes
+    /// them members again.
+    List<String> withoutMember(ClusterView view) throws IOException {
+        List<Member> members = members(view);
+        return usable.stream()
+                .filter(node -> members.stream().noneMatch(member -> member.runsOn(node, Map.of())))
+                .map(EtcdNode::name)
+                .toList();
     }
 
     /// Returns the endpoints of vanished members that are on none of the hosts.

@@ -111,7 +111,8 @@ public final class ScriptedNodes implements NodeHosts {
                         member.version(),
                         node.shell().layout().data(),
                         node instanceof KubeadmNode,
-                        node.runsApi());
+                        node.runsApi(),
+                        node.startsAtBoot());
         Optional<NodeFacts.Certificate> certificate = Optional.empty();
         if (node.peerCertificate().isPresent() && member.peerUrl().startsWith("https:")) {
             String file = node.peerCertificate().get();

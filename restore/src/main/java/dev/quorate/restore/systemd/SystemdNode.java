@@ -26,7 +26,8 @@ public record SystemdNode(
         Member member,
         String etcd,
         List<String> clientUrls,
-        Optional<String> peerCertificate)
+        Optional<String> peerCertificate,
+        boolean startsAtBoot)
         implements EtcdNode {
     /// Reads the unit, its environment files and its configuration file.
     ///
@@ -90,7 +91,8 @@ public record SystemdNode(
                     EtcdUnit.member(settings, version.orElseThrow()),
                     name,
                     settings.urls("advertise-client-urls").stream().map(URI::toString).toList(),
-                    settings.get("peer-cert-file").map(unit::absolute));
+                    settings.get("peer-cert-file").map(unit::absolute),
+                    !unit.get("UnitFileState").equals("disabled"));
         } catch (IllegalArgumentException unusable) {
             throw refusal(shell, name, "it " + unusable.getMessage());
         }

@@ -8,6 +8,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
@@ -15,12 +16,18 @@ import dev.quorate.manager.state.Journal.Operation;
 // of the old one, so a repeated command is recognized by its node.
 ///
 /// @param view includes the nodes
+import dev.quorate.manager.state.JournalEntry;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 record AdoptedMemberRequests(Cluster cluster, ClusterView view) {
+    /// After the daemon has finished an interrupted command, the same command counts as its
+    /// repetition for this long.
+    private static final Duration REPEAT_PERIOD = Duration.ofMinutes(15);
+
     static AdoptedMemberRequests observe(Cluster cluster) throws IOException, InterruptedException {
         return new AdoptedMemberRequests(cluster, cluster.observeWithHosts(Cluster.PROBE_TIMEOUT));
     }
@@ -142,13 +149,19 @@ record AdoptedMemberRequests(Cluster cluster, ClusterView view) {
         return cluster.state().journal().operations().reversed().stream()
                 .filter(Operation::planned)
                 .findFirst()
-                .filter(last ->
-                        !last.closed()
-                                || (last.endedBy().equals(ClusterReconciler.USER) && allHealthy()))
+                .filter(this::endIsUnseen)
                 .map(Operation::intent);
     }
 
-    private boolean allHealthy() {
-        return view.members().stream().allMatch(MemberView::healthy);
+    private boolean endIsUnseen(Operation operation) {
+        JournalEntry last = operation.entries().getLast();
+        if (!operation.closed()) {
+            // After different hashes, the command is repeated to get a new member.
+            return !(last.type() == JournalEntry.Type.FAILED
+                    && last.step().orElse(null) instanceof PlanStep.CompareData);
+        }
+        return operation.endedBy().equals(ClusterReconciler.USER)
+                && last.at().plus(REPEAT_PERIOD).isAfter(view.at())
+                && view.members().stream().allMatch(MemberView::healthy);
     }
 }

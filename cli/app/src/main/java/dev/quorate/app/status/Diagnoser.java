@@ -20,9 +20,11 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /// Reads the journal, and asks the planner whether it would repair the cluster.
 record Diagnoser(Cluster cluster, ClusterView view) {
@@ -41,7 +43,7 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                 && lacksHealthyVoter()) {
             RemediationState journal = cluster.history(new Intent.Repair(), indexes).remediation();
             stopped = journal.stopped();
-            remedy = resumeOnNode(journal.rejoin());
+            remedy = view.quorum().held() ? resumeOnNode(journal.rejoin()) : startBlocked(journal);
         }
         Optional<Refuse> incomplete = IncompleteLifecycle.of(cluster);
         if (incomplete.isPresent()) {
@@ -118,5 +120,27 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                             .comment("finishes the interrupted repair"));
         }
         return Optional.empty();
+    }
+
+    /// The owner cannot start a member that Quorate has blocked, although it may restore the
+    /// quorum.
+    private Optional<Remedy> startBlocked(RemediationState journal) throws IOException {
+        var blocked = new TreeSet<>(journal.stopped());
+        if (!journal.rejoin().host().isEmpty()
+                && journal.rejoin().stage() == RejoinProgress.Stage.STOPPED) {
+            blocked.add(journal.rejoin().host());
+        }
+        if (cluster.state().journal().open().map(Journal.Operation::intent).orElse(null)
+                instanceof Intent.Restart restart) {
+            blocked.addAll(restart.hosts());
+        }
+        if (blocked.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Subcommand.MEMBER_START
+                        .on(cluster.name())
+                        .withAll(List.copyOf(blocked))
+                        .comment("first, because Quorate has stopped etcd there"));
     }
 }

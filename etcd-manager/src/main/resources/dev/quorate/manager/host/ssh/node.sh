@@ -12,7 +12,7 @@ shift 3
 case $1 in
     read_file | wal_head | contents | in_use | facts | free_bytes | copy_data | recorded_token | uname) ;;
     list_manifests | readiness | pack_files | pack_standard_files | describe | other_files | version) ;;
-    immovable | inspect_member | member_log | certificate | membership_owner) ;;
+    activity | immovable | inspect_member | member_log | certificate | membership_owner) ;;
     *)
         # The script of a killed run may still be running.
         exec 8>>/run/quorate-restore.lock

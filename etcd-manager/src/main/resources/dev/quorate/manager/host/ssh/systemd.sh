@@ -17,7 +17,7 @@ property() {
 # describe UNIT. Prints the unit's properties, followed by its environment files in Base64.
 describe() {
     systemctl show "$1" -p Id,LoadState,ExecStart,Environment,EnvironmentFiles,PassEnvironment,UnsetEnvironment \
-        -p User,Group,DynamicUser,WorkingDirectory,RootDirectory,RootImage,BindPaths,BoundBy,TriggeredBy
+        -p User,Group,DynamicUser,WorkingDirectory,RootDirectory,RootImage,BindPaths,BoundBy,TriggeredBy,UnitFileState
     has_drop_in "$1" || systemctl show "$1" -p NeedDaemonReload
     property "$1" EnvironmentFiles | while read -r line; do
         pattern=${line% (ignore_errors=*}
@@ -100,11 +100,18 @@ activity() {
         return
     fi
     case $(property "$1" ActiveState):$(property "$1" UnitFileState):$(property "$1" Result) in
+        inactive:enabled:*) if exited_as_removed "$1"; then echo FAILED; else echo STOPPED; fi ;;
         # A unit also fails if it is stopped and takes too long to exit.
         inactive:* | deactivating:*:success | failed:disabled:* | failed:masked* | failed:*:timeout) echo STOPPED ;;
         failed:*) echo FAILED ;;
         *) echo RUNNING ;;
     esac
+}
+
+# An emptied node starts with its first member ID. If that was replaced, etcd exits with code 0, which only
+# Restart=always follows with a restart.
+exited_as_removed() {
+    [ "$(property "$1" Restart)" != always ] && last_run "$1" | grep -qF 'permanently removed from the cluster'
 }
 
 etcd_pid() {

@@ -51,6 +51,25 @@ class ExternalSpecTest {
         assertThat(SpecSchema.accepts(written)).isTrue();
     }
 
+    @ParameterizedTest
+    @CsvSource({"{maxPerDay: 1}, false", "{automatic: true}, true"})
+    void repairsOnlyIfTheSpecSaysSo(String replacement, boolean repairs) {
+        var spec =
+                READER.read("prod.yaml", SPEC + "  replacement: " + replacement, SpecOrigin.USER)
+                        .orThrow();
+        var written = SpecWriter.yaml(spec);
+
+        assertThat(spec.repairsAutomatically()).isEqualTo(repairs);
+        assertThat(READER.read("prod.yaml", written, SpecOrigin.USER).orThrow()).isEqualTo(spec);
+        assertThat(SpecSchema.accepts(written)).isTrue();
+    }
+
+    @Test
+    void writesNoReplacementByDefault() {
+        assertThat(SpecWriter.yaml(READER.read("prod.yaml", SPEC, SpecOrigin.USER).orThrow()))
+                .doesNotContain("replacement");
+    }
+
     @Test
     void readsBackAStatefulSet() {
         var text =

@@ -98,6 +98,10 @@ public record MemberStatus(
                 member.map(listed -> listed.member().id())
                         .or(() -> identity.flatMap(DataOwner::id));
         var observed = member.map(MemberView::state).orElseGet(() -> stateOf(host.orElseThrow()));
+        if (view.adopted() && response.isEmpty() && stopped.contains(name)) {
+            // Only the journal shows why this member is silent.
+            observed = MemberView.State.CRASHED;
+        }
         var silent =
                 response.isEmpty()
                         && (observed == MemberView.State.UNRESPONSIVE

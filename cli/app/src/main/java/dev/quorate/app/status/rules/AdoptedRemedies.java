@@ -82,7 +82,7 @@ record AdoptedRemedies(ClusterFacts facts) {
             return Remedy.NONE;
         }
         return removeAfter("if %s is lost for good, power it off", seen)
-                .comment("needs an override if Quorate cannot stop etcd there")
+                .comment("needs --override unreachable-hosts if Quorate cannot stop etcd there")
                 .asAlternative();
     }
 
@@ -152,7 +152,7 @@ record AdoptedRemedies(ClusterFacts facts) {
 
     private Remedy stopManually(URI url) {
         if (access().restorableOnHosts()) {
-            return Remedy.shell("sudo " + access().stopCommand())
+            return Remedy.shell("sudo " + access().stopMemberCommand())
                     .comment("on the node that serves " + url);
         }
         return Remedy.check("stop the etcd at %s, and keep it from restarting".formatted(url));

@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.spec.Capability;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ final class AvailabilityRules {
             Remedy remedy =
                     alarm.equals(Alarm.NOSPACE)
                             ? Subcommand.CLUSTER_DEFRAG.on(facts.name())
-                            : MemberRemedies.repair(facts);
+                            : corruptionRemedy(facts);
             conditions.add(
                     Condition.of(
                                     Reason.ALARM,
@@ -78,5 +79,19 @@ final class AvailabilityRules {
                             .withRemedy(remedy));
         }
         return conditions;
+    }
+
+    private static Remedy corruptionRemedy(ClusterFacts facts) {
+        if (facts.can(Capability.PROVISION) || !facts.can(Capability.CHANGE_MEMBERS)) {
+            return MemberRemedies.repair(facts);
+        }
+        Remedy etcdctl = Subcommand.ETCDCTL.on(facts.name()).with("--");
+        return etcdctl.with("endpoint", "hashkv", "--cluster")
+                .then(
+                        Subcommand.MEMBER_REPLACE
+                                .on(facts.name())
+                                .with("MEMBER")
+                                .comment("if one member differs from the majority"))
+                .then(etcdctl.with("alarm", "disarm").comment("once all hashes are equal"));
     }
 }

@@ -85,7 +85,12 @@ final class MemberRemedies {
         Remedy runbook = Subcommand.DR_RUNBOOK.on(facts.name());
         if (facts.can(Capability.RECOVER_QUORUM)
                 && facts.view().answers().stream().noneMatch(Answered::linearizable)) {
-            return Subcommand.DR_RECOVER_QUORUM.on(facts.name()).then(runbook);
+            Remedy start =
+                    facts.diagnosis()
+                            .remedy()
+                            .orElse(Remedy.NONE)
+                            .without(step -> !step.runs(Subcommand.MEMBER_START));
+            return start.then(Subcommand.DR_RECOVER_QUORUM.on(facts.name())).then(runbook);
         }
         return runbook;
     }
