@@ -301,7 +301,12 @@ record NodeChecks(PlanContext context) {
                             .comment("if nothing uses that etcd")
                             .then(Remedy.RETRY));
         }
-        if (host.answered().isEmpty()
+        // A learner has only the leader's entries, and may have received some since the probes.
+        boolean learnersLog =
+                view().learners().stream()
+                        .anyMatch(learner -> host.hasLogOf(learner.member().id()));
+        if (!learnersLog
+                && host.answered().isEmpty()
                 && host.data() != HostView.Data.NONE
                 && node.contents().reachedIndex() > index) {
             String directory = node.setup().orElseThrow().dataDir();
