@@ -248,7 +248,6 @@ class AdoptionIT {
                             "cluster apply",
                             "cluster apply --dry-run",
                             "cluster scale 3",
-                            
                             "cluster destroy --confirm prod",
                             "cluster pause --reason test",
                             "cluster resume",

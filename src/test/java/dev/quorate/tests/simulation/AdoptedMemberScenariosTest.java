@@ -157,6 +157,26 @@ class AdoptedMemberScenariosTest {
     }
 
     @Test
+    void refusesToDiscardDataThatIsAheadOfTheCluster() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    story.node(1).stop();
+                    Runnable rollBackOthers = story.site.takeDiskImages();
+                    story.node(1).start();
+                    story.deployment.pass(60);
+                    story.run("member stop etcd1 --yes").expect(0);
+                    rollBackOthers.run();
+                    story.deployment.pass(6);
+                    story.forgetWrites();
+
+                    story.expectRefusal(REPLACE, "may have the only copy of acknowledged writes");
+                    story.expectRefusal(
+                            "member remove etcd1", "may have the only copy of acknowledged writes");
+                });
+    }
+
+    @Test
     void reportsADifferentHashAndItsRemedyWorks() throws IOException {
         AdoptedStory.play(
                 Installation.SYSTEMD,

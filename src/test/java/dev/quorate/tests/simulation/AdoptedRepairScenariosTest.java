@@ -75,6 +75,21 @@ class AdoptedRepairScenariosTest {
     }
 
     @Test
+    void repairsALeaderThatServesFromDeletedFiles() throws IOException {
+        AdoptedStory.play(
+                Installation.KUBEADM,
+                story -> {
+                    story.automate();
+                    story.node(2).unlinkData();
+
+                    story.awaitWhole();
+
+                    assertThat(story.owner.changes())
+                            .startsWith("move leader", "stop h2", "remove h2");
+                });
+    }
+
+    @Test
     void leavesACrashLoopOnIntactData() throws IOException {
         AdoptedStory.play(
                 Installation.SYSTEMD,

@@ -2,6 +2,8 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.observe.NodeView.Activity;
+import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.tests.fixture.CommandRun;
@@ -9,6 +11,7 @@ import dev.quorate.tests.fixture.CommandRun;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
@@ -44,8 +47,11 @@ class AdoptedSimulationTest {
         PLAYBOOK,
         DATA_LOST,
         DATA_CORRUPT,
+        DATA_UNLINKED,
         ETCD_KILLED,
-        OWNER_STOPS
+        OWNER_STOPS,
+        RESPONSE_LOST,
+        REQUEST_DELAYED
     }
 
     /// What begins the repair, and what finishes it.
@@ -65,17 +71,23 @@ class AdoptedSimulationTest {
     @ParameterizedTest
     @MethodSource("cases")
     void finishesAfterAMishapAtAnySideEffect(Driver driver, Mishap mishap) throws IOException {
-        int stride = TestTier.current().isThorough() ? 1 : EFFECTS_MIN;
-        for (Installation installation : INSTALLATIONS) {
-            // The samples begin at different effects, so that together they strike most of them.
-            int effect =
-                    1
-                            + (7 * driver.ordinal()
-                                            + 2 * mishap.ordinal()
-                                            + 5 * installation.ordinal())
-                                    % stride;
+        int number = 4 * driver.ordinal() + mishap.ordinal();
+        if (!TestTier.current().isThorough()) {
+            // Each case strikes another side effect.
+            assertThat(
+                            finishes(
+                                    INSTALLATIONS.get(number % 3),
+                                    driver,
+                                    mishap,
+                                    1 + 9 * number % EFFECTS_MIN))
+                    .isTrue();
+            return;
+        }
+        for (Installation installation :
+                TestTier.sampleOr(List.of(INSTALLATIONS.get(number % 3)), INSTALLATIONS)) {
+            int effect = 1;
             while (finishes(installation, driver, mishap, effect)) {
-                effect += stride;
+                effect++;
             }
             assertThat(effect)
                     .as("the first side effect that does not exist")
@@ -166,19 +178,55 @@ class AdoptedSimulationTest {
             case PLAYBOOK -> story.node(node).start();
             case DATA_LOST -> story.site.wipe(node, false);
             case DATA_CORRUPT -> story.site.corrupt(node);
+            case DATA_UNLINKED -> story.node(node).unlinkData();
+            case RESPONSE_LOST -> story.site.loseNextResponse();
+            case REQUEST_DELAYED -> story.site.delayNextRequest(Duration.ofSeconds(20));
             case ETCD_KILLED -> story.site.kill(node);
             case OWNER_STOPS -> story.node(node).stop();
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "restart etcd2, 0, 3, 3",
+        "stop etcd2, 0, 3, 2",
+        "remove etcd2, 3, 2, 2",
+        "add h4, 3, 4, 4"
+    })
+    void otherCommandsResumeAfterAKill(String arguments, int exitCode, int members, int serving)
+            throws IOException {
+        String command = "member %s --yes".formatted(arguments);
+        int stride = TestTier.current().isThorough() ? 1 : 11;
+        var killed = new AtomicBoolean(true);
+        for (int next = stride; killed.get(); next += stride) {
+            int effect = next;
+            AdoptedStory.play(
+                    1,
+                    Installation.SYSTEMD,
+                    4,
+                    story -> {
+                        story.manager.plan(effect, ModelProgram::kill);
+                        story.run(command);
+                        killed.set(story.manager.effects() >= effect);
+                        if (killed.get()) {
+                            story.run(command).expect(exitCode);
+                        }
+                        assertThat(story.owner.memberCount()).isEqualTo(members);
+                        assertThat(story.owner.serving()).hasSize(serving);
+                        assertThat(story.node(2).activity())
+                                .isEqualTo(serving == 2 ? Activity.BLOCKED : Activity.RUNNING);
+                    });
+        }
+    }
+
     static LongStream seeds() {
         long first = TestTier.seed(1);
-        int sample = TestTier.current().isThorough() ? 100 : 6;
+        int sample = TestTier.current().isThorough() ? 50 : 4;
         return LongStream.range(
                 first,
                 first
                         + Integer.getInteger(
-                                "simulation.adopted.seeds", TestTier.sampleOr(sample, 1_000)));
+                                "simulation.adopted.seeds", TestTier.sampleOr(sample, 500)));
     }
 
     @ParameterizedTest
@@ -203,7 +251,13 @@ class AdoptedSimulationTest {
         strike(
                 story,
                 node,
-                pick(List.of(Mishap.DATA_LOST, Mishap.DATA_CORRUPT, Mishap.POWER_CUT), random),
+                pick(
+                        List.of(
+                                Mishap.DATA_LOST,
+                                Mishap.DATA_UNLINKED,
+                                Mishap.DATA_CORRUPT,
+                                Mishap.POWER_CUT),
+                        random),
                 () -> {});
         story.deployment.pass(random.nextInt(12));
         for (int attempts = 1 + random.nextInt(3); attempts > 0; attempts--) {

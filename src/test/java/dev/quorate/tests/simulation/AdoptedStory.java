@@ -33,7 +33,7 @@ final class AdoptedStory {
     /// Longer than the grace period and every timeout of the daemon.
     static final int QUIET_SECONDS = 90;
 
-    private static final int WAIT_SECONDS_MAX = 400;
+    private static final int WAIT_SECONDS_MAX = 240;
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(700);
 
     final Deployment deployment;
@@ -157,6 +157,11 @@ final class AdoptedStory {
         }
     }
 
+    /// Excuses the loss of the writes so far, after the test itself has destroyed them.
+    void forgetWrites() {
+        acknowledged.clear();
+    }
+
     private void checkWrites() {
         deployment.pass(1);
         for (int node : owner.serving()) {
@@ -214,7 +219,10 @@ final class AdoptedStory {
         return owner.memberCount() == 3
                 && owner.serving().equals(List.of(1, 2, 3))
                 && owner.serving().stream()
-                        .allMatch(node -> node(node).activity() == Activity.RUNNING);
+                                .filter(deployment::hasData)
+                                .filter(node -> node(node).activity() == Activity.RUNNING)
+                                .count()
+                        == 3;
     }
 
     void awaitWhole() {

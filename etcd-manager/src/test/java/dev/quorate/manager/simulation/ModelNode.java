@@ -158,6 +158,11 @@ public final class ModelNode {
         world.timeline().after(downtime, machine::comeUp);
     }
 
+    /// Deletes the data while etcd keeps serving from its open files.
+    public void unlinkData() {
+        machine.wipe(true);
+    }
+
     /// Leaves an empty mount point, and returns the action that mounts the volume and restarts
     /// etcd.
     public Runnable unmount() {

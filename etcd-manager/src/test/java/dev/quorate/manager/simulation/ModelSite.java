@@ -207,6 +207,16 @@ public final class ModelSite implements AutoCloseable {
         at(host).kill();
     }
 
+    /// Lets the manager's next membership change take effect, but time out.
+    public void loseNextResponse() {
+        world.plan(new World.RequestFault(World.RequestFault.Kind.RESPONSE_LOST, Duration.ZERO));
+    }
+
+    /// Delivers the manager's next membership change after its timeout.
+    public void delayNextRequest(Duration delay) {
+        world.plan(new World.RequestFault(World.RequestFault.Kind.DELAYED, delay));
+    }
+
     /// Damages the member's database, and kills the member.
     public void corrupt(int host) {
         at(host).corrupt();
