@@ -13,12 +13,11 @@ class AdoptedOutageScenariosTest {
     @Test
     void startAfterAnOutageLeavesARemovedNodeBlocked() throws IOException {
         AdoptedStory.play(
-                Installation.KUBEADM,
+                Installation.SYSTEMD,
                 story -> {
-                    story.empty(1);
                     story.run("member remove etcd1 --yes").expect(3);
-                    story.run("member stop --yes --override quorum-margin --reason power")
-                            .expect(0);
+                    story.node(2).stop();
+                    story.node(3).stop();
 
                     assertThat(story.run("member start").err())
                             .contains("the data on host h1 does not belong to a member");

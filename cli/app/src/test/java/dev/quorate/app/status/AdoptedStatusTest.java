@@ -141,7 +141,7 @@ class AdoptedStatusTest {
 
         down.clear();
         bootstrapped.put(1, id);
-        assertThat(next().getFirst()).startsWith("sudo sh -c 'mv /etc/kubernetes/manifests/");
+        assertThat(next().getFirst()).startsWith("sudo sh -c 'cd /etc/kubernetes/manifests");
 
         now = now.plus(Duration.ofDays(2));
         observe();

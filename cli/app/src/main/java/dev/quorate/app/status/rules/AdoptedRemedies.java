@@ -202,7 +202,11 @@ record AdoptedRemedies(ClusterFacts facts) {
             return Optional.of(
                     Subcommand.OPS_LIST.on(facts.name()).comment("an operation is in progress"));
         }
-        return facts.diagnosis().remedy();
+        // The daemon makes no diagnosis, and only refers to the status command.
+        return facts.diagnosis()
+                .remedy()
+                .flatMap(remedy ->
+                        remedy.without(step -> step.runs(Subcommand.CLUSTER_STATUS)).ifAny());
     }
 
     /// A member that refuses Quorate's credentials is running.
