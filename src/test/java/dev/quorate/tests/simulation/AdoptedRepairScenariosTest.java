@@ -75,6 +75,24 @@ class AdoptedRepairScenariosTest {
     }
 
     @Test
+    void finishesAReplacementThatHasTimedOut() throws IOException {
+        AdoptedStory.play(
+                Installation.KUBEADM,
+                story -> {
+                    story.run("cluster adopt --repair --yes").expect(0);
+                    story.empty(1);
+                    story.run("member replace etcd1 --yes --timeout 1s");
+                    assertThat(story.owner.changes())
+                            .contains("stop h1")
+                            .doesNotContain("header h1");
+
+                    story.manager.startDaemon();
+
+                    story.awaitWhole();
+                });
+    }
+
+    @Test
     void repairsALeaderThatServesFromDeletedFiles() throws IOException {
         AdoptedStory.play(
                 Installation.KUBEADM,

@@ -158,20 +158,24 @@ class PlantedServiceBugsTest {
     @ParameterizedTest
     @CsvSource({
         "QuorumGuard, view.adopted() && decision, false && decision, stop-before-removal",
-        "RejoinPlanner, Optional.of(learner.member().id()), Optional.of(old),"
-                + " no-restart-after-data-loss",
-        "RejoinPlanner, writeHeader(learner), start(), log-before-start"
+        "RejoinPlanner, Optional.of(learner.member().id()), Optional.of(DAEMON ? old :"
+                + " learner.member().id()), no-restart-after-data-loss",
+        "RejoinPlanner, writeHeader(learner), DAEMON ? start() : writeHeader(learner),"
+                + " log-before-start"
     })
     void wrongRepairOfAnAdoptedMemberViolatesAnInvariant(
             String planner, String right, String wrong, String invariant, @TempDir Path directory)
             throws IOException {
+        // A command's preview would reject a wrong join before the first step, so only the daemon
+        // gets it.
+        String inDaemon = wrong.replace("DAEMON", "context.operation().unattended()");
         var bug =
                 new Bug(
                         "plan/" + planner,
                         right,
-                        wrong,
-                        AdoptedMemberScenariosTest.class,
-                        "replacesTheEmptiedFirstKubeadmNode");
+                        inDaemon,
+                        AdoptedRepairScenariosTest.class,
+                        "finishesAReplacementThatHasTimedOut");
         compile(bug, directory);
 
         assertThatThrownBy(() -> play(bug, directory))
