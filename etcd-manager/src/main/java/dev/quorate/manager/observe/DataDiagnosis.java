@@ -7,6 +7,7 @@ import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.spec.HostSpec;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,9 +33,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// 3. The result is stored with the listing. Every process applies it with [#mark], and the files
 ///    are not read again, until the listing changes.
 ///
-/// Files that cannot be listed, copied or read yield no result. The host decides which members can
-/// be examined, by reporting [HostFacts#files]. If an owner keeps restarting etcd, the host reports
-/// the files and the last failure although the member counts as running.
+/// Files that cannot be listed, copied or read yield no result. A member that counts as running is
+/// examined only if its host also reports a [HostFacts#failure], which means that an owner keeps
+/// restarting it.
 public final class DataDiagnosis implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDiagnosis.class);
     private static final Duration BACKOFF_FIRST = Duration.ofSeconds(5);
@@ -55,6 +56,7 @@ public final class DataDiagnosis implements AutoCloseable {
     private final FanOut fanOut;
     private final MonotonicClock clock;
     private final Map<String, Attempts> attempts = new ConcurrentHashMap<>();
+    private final Map<String, DataCheck> discarded = new ConcurrentHashMap<>();
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile Runnable cancel = () -> {};
 
@@ -109,7 +111,7 @@ public final class DataDiagnosis implements AutoCloseable {
 
     /// Marks the host's data as corrupt if a stored result says so. Contacts no host.
     public HostView mark(HostView host) {
-        if (!listedAndSilent(host) || knownCorrupt(host)) {
+        if (!examinable(host) || knownCorrupt(host)) {
             return host;
         }
         Optional<DataCheck.Finding> finding =
@@ -129,9 +131,7 @@ public final class DataDiagnosis implements AutoCloseable {
         if (check.appliesTo(files)) {
             return true;
         }
-        return host.running()
-                && host.exitCause().isPresent()
-                && check.files().sizes().equals(files.sizes());
+        return host.running() && check.files().sizes().equals(files.sizes());
     }
 
     /// Begins to examine one failing member, and returns at once.
@@ -141,6 +141,7 @@ public final class DataDiagnosis implements AutoCloseable {
         for (HostView host : view.hosts()) {
             if (host.answered().isPresent()) {
                 attempts.remove(host.name());
+                discarded.remove(host.name());
             }
             long recent =
                     restarts.getOrDefault(host.name(), List.of()).stream()
@@ -184,7 +185,10 @@ public final class DataDiagnosis implements AutoCloseable {
                 .withVersion(view.version());
     }
 
-    private static boolean listedAndSilent(HostView host) {
+    private static boolean examinable(HostView host) {
+        if (host.running() && host.exitCause().isEmpty()) {
+            return false;
+        }
         return host.data() == HostView.Data.PRESENT
                 && host.answered().isEmpty()
                 && !host.diagnostics().files().equals(DataFiles.NONE);
@@ -195,7 +199,7 @@ public final class DataDiagnosis implements AutoCloseable {
     }
 
     private boolean due(HostView host, ClusterView view) {
-        if (!listedAndSilent(host) || !hasMember(host, view)) {
+        if (!examinable(host) || !hasMember(host, view)) {
             return false;
         }
         if (knownCorrupt(host) && !host.running()) {
@@ -238,7 +242,9 @@ public final class DataDiagnosis implements AutoCloseable {
                 return;
             }
             var check = new DataCheck(before, reader.read(hosts, host, before));
-            if (check.appliesTo(hosts.files(host))) {
+            DataFiles after = hosts.files(host);
+            if (check.appliesTo(after)
+                    || confirms(discarded.put(host.name(), check), check, after)) {
                 results.writeDataCheck(host.name(), check);
             }
         } catch (IOException | UncheckedIOException | OperatorException failed) {
@@ -252,6 +258,16 @@ public final class DataDiagnosis implements AutoCloseable {
         } finally {
             backOff(host.name());
         }
+    }
+
+    /// An owner may restart etcd during every copy. Two copies with the same finding and sizes were
+    /// not torn by chance.
+    private static boolean confirms(
+            @Nullable DataCheck earlier, DataCheck check, DataFiles current) {
+        return earlier != null
+                && check.finding().isPresent()
+                && earlier.finding().equals(check.finding())
+                && earlier.files().sizes().equals(current.sizes());
     }
 
     private void backOff(String host) {

@@ -15,6 +15,7 @@ import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
 import java.util.Optional;
@@ -285,7 +286,27 @@ record NodeChecks(PlanContext context) {
                             .then(command(Subcommand.MEMBER_STOP).with(host.name()))
                             .then(command(Subcommand.MEMBER_REPLACE).with(host.name())));
         }
-        if (host.answered().isEmpty()
+        boolean inRepair = context.history().remediation().rejoin().host().equals(host.name());
+        if (separate.isEmpty()
+                && host.running()
+                && host.hasLogOf(MemberId.NONE)
+                && context.memberAt(host).isEmpty()
+                && !inRepair) {
+            return refuse(
+                    ErrorCode.HOST_OCCUPIED,
+                    "node %s runs %s, which is another cluster"
+                            .formatted(host.name(), host.identity().orElseThrow().owner()),
+                    command(Subcommand.MEMBER_STOP)
+                            .with(host.name())
+                            .comment("if nothing uses that etcd")
+                            .then(Remedy.RETRY));
+        }
+        // A learner has only the leader's entries, and may have received some since the probes.
+        boolean learnersLog =
+                view().learners().stream()
+                        .anyMatch(learner -> host.hasLogOf(learner.member().id()));
+        if (!learnersLog
+                && host.answered().isEmpty()
                 && host.data() != HostView.Data.NONE
                 && node.contents().reachedIndex() > index) {
             String directory = node.setup().orElseThrow().dataDir();
@@ -298,8 +319,8 @@ record NodeChecks(PlanContext context) {
                             .then(
                                     Remedy.check(
                                             "compare the node's data with the cluster; if it is"
-                                                + " obsolete, move the directory `member` out of "
-                                                    + directory))
+                                                    + " obsolete, move `member` out of %s, and any separate log too"
+                                                            .formatted(directory)))
                             .then(command(Subcommand.MEMBER_REPLACE).with(host.name())));
         }
         return Optional.empty();
