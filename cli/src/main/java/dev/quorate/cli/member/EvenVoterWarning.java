@@ -7,6 +7,7 @@ import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 
+import java.io.IOException;
 import java.util.Optional;
 
 /// Warns about an even number of voters, which needs a larger quorum without tolerating more
@@ -16,14 +17,9 @@ final class EvenVoterWarning {
     private EvenVoterWarning() {}
 
     /// Prints the warning if it applies, and returns the exit code.
-    static int warn(Terminal terminal, ChangePlan plan) {
+    static int warn(Terminal terminal, ChangePlan plan) throws IOException, InterruptedException {
         ClusterSpec spec = plan.desired();
-        Optional<Integer> voters =
-                spec.desiredMembers()
-                        .or(() ->
-                                plan.preview().steps().reversed().stream()
-                                        .findFirst()
-                                        .map(last -> last.after().voters()));
+        Optional<Integer> voters = plan.votersAfter();
         if (voters.isEmpty() || voters.get() % 2 != 0) {
             return ExitCode.DONE;
         }

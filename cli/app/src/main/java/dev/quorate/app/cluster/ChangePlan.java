@@ -62,4 +62,18 @@ public record ChangePlan(
                 && current.equals(desired)
                 && !(intent instanceof Intent.Destroy);
     }
+
+    /// Returns the number of voters that the change leads to, if that is known.
+    public Optional<Integer> votersAfter() throws IOException, InterruptedException {
+        if (desired.desiredMembers().isPresent()) {
+            return desired.desiredMembers();
+        }
+        if (!preview.steps().isEmpty()) {
+            return Optional.of(preview.steps().getLast().after().voters());
+        }
+        // An interrupted run has taken every step.
+        return cluster.observe(Cluster.PROBE_TIMEOUT)
+                .membership()
+                .map(list -> list.voters().size());
+    }
 }
