@@ -3,7 +3,6 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.host.fence.FencingToken;
-/// Tests what the daemon repairs on an adopted cluster, and what it leaves to the owner.
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -15,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.util.List;
 
+/// Tests what the daemon repairs on an adopted cluster, and what it leaves to the owner.
 class AdoptedRepairScenariosTest {
     @Test
     void repairsNothingWithoutTheOptIn() throws IOException {
