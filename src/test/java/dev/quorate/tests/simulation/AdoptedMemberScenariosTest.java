@@ -318,7 +318,7 @@ class AdoptedMemberScenariosTest {
                     story.expectRefusal(REPLACE, "cannot connect to node h1");
                     story.expectRefusal(
                             "member remove etcd1",
-                            "mv /etc/kubernetes/manifests",
+                            "mv etcd.yaml .quorate-stopped/",
                             "--override unreachable-hosts");
 
                     story.node(1).stop();
@@ -388,7 +388,7 @@ class AdoptedMemberScenariosTest {
                                     "member promote etcd1",
                                     "member stop etcd1",
                                     "cluster adopt --repair")) {
-                        story.expectRefusal(command, "its owner (k3s) manages its members");
+                        story.expectRefusal(command, "only its owner (k3s) can do this");
                     }
                 });
     }
