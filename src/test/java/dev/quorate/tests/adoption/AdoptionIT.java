@@ -225,6 +225,28 @@ class AdoptionIT {
     }
 
     @Test
+    void removesAStuckLearnerThroughTheApiUnlessTheMembersArePods() throws Exception {
+        try (var etcd = etcd(Transport.PLAIN)) {
+            quorate.succeed(
+                    adopt(etcd.adoptFlags(), Files.createDirectories(directory.resolve("store"))));
+            String id = addLearner(etcd, "http://127.0.0.1:" + TestPorts.free());
+
+            quorate.succeed("member", "remove", id, "-c", "prod", "--yes");
+
+            assertThat(etcd.etcdctl("member", "list")).doesNotContain("unstarted");
+            // A Unix socket has the form of a pod's URL, but causes no DNS query.
+            id = addLearner(etcd, "unix://etcd-1.etcd.shop.svc:2380");
+            quorate.run("member", "remove", id, "-c", "prod", "--yes")
+                    .expectRefusal(6, "the members are pods");
+        }
+    }
+
+    private static String addLearner(ExternalEtcd etcd, String peerUrl) throws Exception {
+        return etcd.etcdctl("member", "add", "new", "--learner", "--peer-urls=" + peerUrl)
+                .replaceAll("(?s)Member +(\\w+) added.*", "$1");
+    }
+
+    @Test
     void refusesCommandsThatNeedOwnership() throws Exception {
         try (var etcd = etcd(Transport.PLAIN)) {
             var spec =

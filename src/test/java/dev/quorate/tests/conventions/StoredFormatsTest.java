@@ -54,7 +54,7 @@ class StoredFormatsTest {
                     "manager.state.directory.ClaimState$NewerTokens",
                     "manager.state.directory.ClaimState$Published",
                     "manager.node.NodeRecords",
-                    "manager.observe.DataCheck",
+                    "manager.observe.data.DataCheck",
                     "manager.observe.KnownMembers",
                     "backup.status.RepositorySummary",
                     "backup.status.ReturnedCopies",

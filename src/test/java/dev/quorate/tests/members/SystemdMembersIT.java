@@ -181,10 +181,13 @@ class SystemdMembersIT {
         etcd = SystemdEtcd.start(Style.YAML, AdoptedRelease.VERSION);
         etcd.adopt(quorate);
         etcdctl(1, "put config kept");
+        node(3).succeed("echo 'force-new-cluster: true' >>/etc/main.yaml");
+        prod.run("member replace h3 --yes")
+                .expectRefusal(6, "--force-new-cluster", "Nothing was changed");
+        node(3).succeed("sed -i /force-new-cluster/d /etc/main.yaml");
         // As on kubeadm's first node, the settings name no other member.
         node(1).succeed("sed -i 's/^\\(initial-cluster: [^,]*\\).*/\\1/' /etc/main.yaml");
         prod.killAfter("Removed h1", "member replace h1 --yes");
-        prod.run("cluster status");
         etcd.wipe(node(2));
 
         assertThat(prod.run("dr recover-quorum --confirm prod").expect(0).err())

@@ -2,7 +2,7 @@ package dev.quorate.tests.rescue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.observe.DataCheck;
+import dev.quorate.manager.observe.data.DataCheck;
 import dev.quorate.restore.rescue.read.FatalDamage;
 
 import org.junit.jupiter.api.Tag;

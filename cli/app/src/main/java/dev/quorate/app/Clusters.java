@@ -9,7 +9,7 @@ import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.plan.RestoreSuggestion;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;

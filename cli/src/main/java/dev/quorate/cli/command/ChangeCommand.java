@@ -9,8 +9,8 @@ import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.preview.PlanPreview;
 
 import org.jspecify.annotations.Nullable;
 

@@ -6,11 +6,11 @@ import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.DryRunResult;
 import dev.quorate.cli.output.Format;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.Quorum;
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.preview.PlanPreview;
 
 import org.junit.jupiter.api.Test;
 

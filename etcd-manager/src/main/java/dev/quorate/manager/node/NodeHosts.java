@@ -1,7 +1,7 @@
 package dev.quorate.manager.node;
 
 import dev.quorate.manager.apply.HostClaims;
-import dev.quorate.manager.observe.DataDiagnosis;
+import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;

@@ -19,7 +19,6 @@ import dev.quorate.manager.node.NodeRecords.Served;
 /// A node has no identity record. Its settings say which member it should run, its log says whose
 // data it has, and [NodeRecords] says what it had before.
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.DataDiagnosis;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberUrls;
@@ -28,6 +27,7 @@ import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.state.StateStore;

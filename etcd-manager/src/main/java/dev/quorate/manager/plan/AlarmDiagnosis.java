@@ -5,6 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Alarm;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.ArrayList;

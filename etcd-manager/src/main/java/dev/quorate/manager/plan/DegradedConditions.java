@@ -12,6 +12,7 @@ import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.MemberCondition;
+import dev.quorate.manager.plan.model.UpgradePath;
 
 import java.util.ArrayList;
 import java.util.Collections;

@@ -10,6 +10,7 @@ import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
 
 import java.util.List;
 import java.util.Optional;

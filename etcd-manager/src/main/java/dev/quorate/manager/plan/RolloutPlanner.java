@@ -18,6 +18,7 @@ import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import dev.quorate.manager.plan.model.RolloutTurn;
+import dev.quorate.manager.plan.model.UpgradePath;
 import dev.quorate.manager.spec.value.ClusterVersion;
 
 import java.util.List;

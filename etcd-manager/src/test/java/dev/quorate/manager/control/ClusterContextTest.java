@@ -10,7 +10,7 @@ import dev.quorate.Remedy;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster.Request;
-import dev.quorate.manager.observe.DataDiagnosis;
+import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;

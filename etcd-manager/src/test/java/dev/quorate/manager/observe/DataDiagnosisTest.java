@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.local.LocalHost;
-import dev.quorate.manager.observe.DataCheck.Finding;
-import dev.quorate.manager.observe.DataCheck.Scope;
 import dev.quorate.manager.observe.HostView.ExitCause;
+import dev.quorate.manager.observe.data.DataCheck.Finding;
+import dev.quorate.manager.observe.data.DataCheck.Scope;
+import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.state.directory.StoredClusterState;
 

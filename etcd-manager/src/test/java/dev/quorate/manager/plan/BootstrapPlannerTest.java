@@ -26,6 +26,8 @@ import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.plan.model.Shape.Condition;
+import dev.quorate.manager.plan.preview.PlanPreview;
+import dev.quorate.manager.plan.preview.StepSimulator;
 
 import org.junit.jupiter.api.Test;
 

@@ -13,6 +13,7 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent.Defragment;
 import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 

@@ -11,6 +11,7 @@ import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.plan.model.Shape.Condition;
+import dev.quorate.manager.plan.preview.PlanPreview;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;

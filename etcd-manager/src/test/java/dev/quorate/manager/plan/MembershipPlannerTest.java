@@ -32,6 +32,7 @@ import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.plan.model.WatchedCluster;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;

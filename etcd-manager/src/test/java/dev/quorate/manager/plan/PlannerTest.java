@@ -26,6 +26,7 @@ import dev.quorate.manager.plan.model.PlanStep.MoveLeader;
 import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.preview.PlanPreview;
 
 import org.junit.jupiter.api.Test;
 

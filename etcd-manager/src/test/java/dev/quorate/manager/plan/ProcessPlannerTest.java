@@ -25,6 +25,7 @@ import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
 import dev.quorate.manager.plan.model.Shape;
 import dev.quorate.manager.plan.model.WatchedCluster;
+import dev.quorate.manager.plan.preview.PlanPreview;
 
 import org.junit.jupiter.api.Test;
 

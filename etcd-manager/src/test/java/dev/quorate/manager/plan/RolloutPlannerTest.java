@@ -17,6 +17,7 @@ import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.plan.model.RolloutTurn;
 import dev.quorate.manager.plan.model.Shape;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.EtcdVersion;
 

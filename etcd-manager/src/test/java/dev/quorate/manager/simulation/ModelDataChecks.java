@@ -1,8 +1,8 @@
 package dev.quorate.manager.simulation;
 
 import dev.quorate.manager.host.Host;
-import dev.quorate.manager.observe.DataCheck;
-import dev.quorate.manager.observe.DataDiagnosis;
+import dev.quorate.manager.observe.data.DataCheck;
+import dev.quorate.manager.observe.data.DataDiagnosis;
 
 import java.util.HashMap;
 import java.util.Map;

@@ -7,7 +7,7 @@ import dev.quorate.manager.control.ClusterContext;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.IdentityRecord;
-import dev.quorate.manager.observe.DataDiagnosis;
+import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;

@@ -3,10 +3,10 @@ package dev.quorate.app.cluster;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 

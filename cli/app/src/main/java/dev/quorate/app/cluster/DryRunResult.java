@@ -1,10 +1,10 @@
 package dev.quorate.app.cluster;
 
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
 import java.util.List;

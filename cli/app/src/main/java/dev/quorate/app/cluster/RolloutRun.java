@@ -14,12 +14,12 @@ import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.plan.RestoreSuggestion;
-import dev.quorate.manager.plan.UpgradePath;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Rollout;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
+import dev.quorate.manager.plan.model.UpgradePath;
 import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;

@@ -12,7 +12,7 @@ import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.plan.UpgradePath;
+import dev.quorate.manager.plan.model.UpgradePath;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;

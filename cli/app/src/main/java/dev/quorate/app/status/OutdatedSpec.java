@@ -7,11 +7,11 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.Membership;
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.preview.PlanPreview;
 
 import java.io.IOException;
 import java.util.List;

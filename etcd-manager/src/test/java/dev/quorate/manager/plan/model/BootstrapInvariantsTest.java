@@ -11,7 +11,6 @@ import dev.quorate.manager.observe.HostView.ExitCause;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.Planner;
-import dev.quorate.manager.plan.StepSimulator;
 import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
 import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Proceed;
@@ -25,6 +24,7 @@ import dev.quorate.manager.plan.model.PlanStep.RecordMemberId;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.plan.model.Shape.Condition;
+import dev.quorate.manager.plan.preview.StepSimulator;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 

@@ -2,9 +2,9 @@ package dev.quorate.manager.plan.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.preview.PlanPreview;
 
 import java.util.List;
 

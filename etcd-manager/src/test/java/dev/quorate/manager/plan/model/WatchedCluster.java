@@ -10,7 +10,6 @@ import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Membership.Member;
 import dev.quorate.manager.observe.ProbeResult.ForeignCluster;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
-import dev.quorate.manager.plan.PlanPreview;
 import dev.quorate.manager.plan.Planner;
 import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;
 import dev.quorate.manager.plan.model.Decision.Refuse;
@@ -18,6 +17,7 @@ import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.RemediationState.Maintenance;
 import dev.quorate.manager.plan.model.RemediationState.Pause;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
+import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 

@@ -1,8 +1,8 @@
 package dev.quorate.restore.rescue.read;
 
 import dev.quorate.backup.snapshot.bolt.MetaPage;
-import dev.quorate.manager.observe.DataCheck.Finding;
-import dev.quorate.manager.observe.DataCheck.Scope;
+import dev.quorate.manager.observe.data.DataCheck.Finding;
+import dev.quorate.manager.observe.data.DataCheck.Scope;
 
 import java.io.IOException;
 import java.nio.file.Path;

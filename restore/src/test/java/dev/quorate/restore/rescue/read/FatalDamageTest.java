@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.quorate.backup.snapshot.SnapshotBuilder;
-import dev.quorate.manager.observe.DataCheck;
-import dev.quorate.manager.observe.DataCheck.Scope;
+import dev.quorate.manager.observe.data.DataCheck;
+import dev.quorate.manager.observe.data.DataCheck.Scope;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

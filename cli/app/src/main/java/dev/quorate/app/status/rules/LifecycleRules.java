@@ -8,7 +8,7 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
-import dev.quorate.manager.plan.UpgradePath;
+import dev.quorate.manager.plan.model.UpgradePath;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;

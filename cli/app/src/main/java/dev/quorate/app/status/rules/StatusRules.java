@@ -18,7 +18,7 @@ import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.Quorum;
-import dev.quorate.manager.plan.RestoreSuggestion;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.time.Instant;

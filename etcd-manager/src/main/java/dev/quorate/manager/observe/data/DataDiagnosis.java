@@ -1,10 +1,14 @@
-package dev.quorate.manager.observe;
+package dev.quorate.manager.observe.data;
 
 import dev.quorate.Backoff;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.spec.HostSpec;
 
 import org.jspecify.annotations.Nullable;

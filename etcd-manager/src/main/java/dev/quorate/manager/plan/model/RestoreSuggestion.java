@@ -1,4 +1,4 @@
-package dev.quorate.manager.plan;
+package dev.quorate.manager.plan.model;
 
 import dev.quorate.Remedy;
 import dev.quorate.RemedyRenderer;

@@ -1,7 +1,8 @@
-package dev.quorate.manager.plan;
+package dev.quorate.manager.plan.preview;
 
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.plan.Planner;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.ClusterHistory.Join;
 import dev.quorate.manager.plan.model.ClusterHistory.OpenOperation;

@@ -1,4 +1,4 @@
-package dev.quorate.manager.observe;
+package dev.quorate.manager.observe.data;
 
 import dev.quorate.manager.host.DataFiles;
 

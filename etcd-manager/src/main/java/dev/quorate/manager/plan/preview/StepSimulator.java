@@ -1,4 +1,4 @@
-package dev.quorate.manager.plan;
+package dev.quorate.manager.plan.preview;
 
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
