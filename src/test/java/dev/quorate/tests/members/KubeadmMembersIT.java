@@ -94,8 +94,24 @@ class KubeadmMembersIT {
         });
     }
 
+    /// The kubelet of a joined node uses only its own API server, which does not answer without
+    /// etcd.
     @Test
     @Order(4)
+    void restartsTheMemberOfAJoinedNode() {
+        String before = node(2).succeed("pidof etcd");
+
+        PROD.run("member restart h2 --yes").expect(0);
+
+        assertThat(node(2).succeed("pidof etcd")).isNotEqualTo(before);
+        until("the API server")
+                .untilAsserted(() ->
+                        assertThat(kubernetes.kubectl(node(2), "get", "configmaps"))
+                                .contains("kept"));
+    }
+
+    @Test
+    @Order(5)
     void keepsEtcdRunningIfTheKubeletDoesNotComeBack() {
         String etcd = node(3).succeed("pidof etcd");
         node(3).succeed("mv /var/lib/kubelet/config.yaml /root/");

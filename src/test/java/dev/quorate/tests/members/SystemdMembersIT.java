@@ -202,6 +202,9 @@ class SystemdMembersIT {
         etcd.wipe(node(3));
         assertThat(prod.run("member replace h3 --yes").expect(0).out())
                 .contains("3/3 members healthy");
+
+        prod.killAfter("Stopped etcd", "restore run --latest --in-place --confirm prod");
+        prod.run("member replace h3 --yes").expectRefusal(6, "has not finished");
     }
 
     @Test

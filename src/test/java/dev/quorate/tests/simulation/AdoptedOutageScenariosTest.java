@@ -3,12 +3,18 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.ExternalSpec.Installation;
-/// Tests the nodes that Quorate has blocked, when something else happens to the cluster.
+import dev.quorate.tests.fixture.CommandRun;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
 
+/// Tests the nodes that Quorate has blocked, when something else happens to the cluster.
 class AdoptedOutageScenariosTest {
     @Test
     void startAfterAnOutageLeavesARemovedNodeBlocked() throws IOException {
@@ -62,6 +68,26 @@ class AdoptedOutageScenariosTest {
                     story.manager.startDaemon();
 
                     story.expectNoRepair("REMOVED_OUTSIDE");
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4, 7, 10, 13})
+    void memberThatTheFirstObservationMissesIsNotItsOwnReplacement(int secondsUntilReachable)
+            throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    List<Runnable> reconnect =
+                            Stream.of(1, 2, 3).map(story.site::cutManagement).toList();
+                    story.site.every(
+                            Duration.ofSeconds(secondsUntilReachable),
+                            () -> reconnect.forEach(Runnable::run));
+
+                    CommandRun run = story.run("member replace h1 --yes");
+                    System.out.println(run);
+                    assertThat(story.owner.changes().contains("remove h1"))
+                            .isEqualTo(run.exitCode() == 0);
                 });
     }
 }

@@ -13,10 +13,6 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.observe.NodeView.Separate;
-/// Decides what the facts from a node say about its member.
-///
-/// @param api the cluster according to etcd's API
-/// @param before the node's record
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
@@ -26,6 +22,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
+/// Decides what the facts from a node say about its member.
+///
+/// @param api the cluster according to etcd's API
+/// @param before the node's record
 record InspectedNode(
         HostSpec host,
         NodeFacts facts,

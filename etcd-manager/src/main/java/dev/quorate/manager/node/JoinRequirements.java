@@ -9,13 +9,13 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView.Problem;
-/// Checks that a new member would work on a node, before the old one is removed.
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.util.Optional;
 
+/// Checks that a new member would work on a node, before the old one is removed.
 record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterView api) {
     /// etcd keeps the next segment allocated too, and allocates a third before it releases one.
     private static final long LOG_BYTES = 3 * LogHeader.SEGMENT_BYTES;

@@ -13,10 +13,7 @@ import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.node.NodeInspections.Inspection;
 import dev.quorate.manager.node.NodeRecords.Served;
-/// Adds the nodes to what etcd's API shows of an adopted cluster, so that the planner can use the
 // view.
-///
-/// A node has no identity record. Its settings say which member it should run, its log says whose
 // data it has, and [NodeRecords] says what it had before.
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
@@ -42,6 +39,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
+/// Adds the nodes to what etcd's API shows of an adopted cluster, so that the planner can use the
+///
+/// A node has no identity record. Its settings say which member it should run, its log says whose
 public final class NodeObserver {
     private static final Duration PROBE_DEADLINE = Duration.ofSeconds(1);
 

@@ -125,6 +125,9 @@ public record NodeView(
 
     /// See [#notesOnStop].
     public String notesOnStart() {
+        if (setup.orElseThrow().runsApi()) {
+            return "; this restarts the node's API server";
+        }
         return setup.orElseThrow().startsAtBoot()
                 ? ""
                 : "; the unit is disabled, so enable it if etcd should start at boot";

@@ -42,7 +42,7 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
     /// a learner.
     private static final Duration UNIT_START_MAX = Duration.ofSeconds(90);
 
-    private static final Duration POD_START_MAX = Duration.ofSeconds(240);
+    private static final Duration POD_START_MAX = Duration.ofMinutes(4);
 
     Decision decide(String reason) {
         Optional<MemberView> member = context.memberAt(host);

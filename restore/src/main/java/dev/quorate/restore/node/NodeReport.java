@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-/// Interprets the output of `inspect_member` in `member.sh`.
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
+/// Interprets the output of `inspect_member` in `member.sh`.
 record NodeReport(Map<String, String> values) {
     /// A Raft snapshot is named after its term and its index.
     private static final Pattern SNAPSHOT =

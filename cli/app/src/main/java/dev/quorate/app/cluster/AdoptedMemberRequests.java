@@ -1,6 +1,7 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -12,10 +13,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
-/// Translates the member commands for an adopted cluster into intents. A new member keeps the name
 // of the old one, so a repeated command is recognized by its node.
-///
-/// @param view includes the nodes
 import dev.quorate.manager.state.JournalEntry;
 
 import java.io.IOException;
@@ -23,6 +21,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
+/// Translates the member commands for an adopted cluster into intents. A new member keeps the name
+///
+/// @param view includes the nodes
 record AdoptedMemberRequests(Cluster cluster, ClusterView view) {
     /// After the daemon has finished an interrupted command, the same command counts as its
     /// repetition for this long.
@@ -73,6 +74,26 @@ record AdoptedMemberRequests(Cluster cluster, ClusterView view) {
                                         .on(cluster.name())
                                         .with(host.name())
                                         .comment("if its data is lost")));
+    }
+
+    /// Returns the plan, unless a new request would not give the node a new member. If [#view] has
+    /// missed the node's member, that member would pass for its own replacement.
+    ChangePlan requireJoin(ChangePlan plan) throws IOException {
+        boolean knewMember =
+                plan.intent() instanceof Intent.Replace replace
+                        && !replace.target().equals(MemberId.NONE);
+        boolean promotes =
+                plan.preview().steps().stream()
+                        .anyMatch(next -> next.step() instanceof PlanStep.PromoteLearner);
+        if (knewMember
+                || promotes
+                || plan.isRefused()
+                || unseenIntent().equals(Optional.of(plan.intent()))) {
+            return plan;
+        }
+        throw ErrorCode.CONFLICT.error(
+                "cluster \"%s\" changed while the plan was made".formatted(cluster.name()),
+                Remedy.repeat());
     }
 
     private HostView hostToAdd(String name) {

@@ -162,9 +162,11 @@ public final class MemberHosts {
             throw ErrorCode.STALE_VIEW.error(
                     "cannot confirm the member list of cluster \"%s\": no quorum read succeeded"
                             .formatted(cluster),
-                    Subcommand.CLUSTER_APPLY
-                            .on(cluster)
-                            .comment("bring the unhealthy members back"));
+                    view.adopted()
+                            ? Subcommand.CLUSTER_STATUS.on(cluster)
+                            : Subcommand.CLUSTER_APPLY
+                                    .on(cluster)
+                                    .comment("bring the unhealthy members back"));
         }
         return view.voters().size();
     }

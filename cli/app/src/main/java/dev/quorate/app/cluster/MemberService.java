@@ -97,10 +97,9 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
         var command =
                 "member add %s-c %s".formatted(host == null ? "" : host + " ", cluster.name());
         if (!cluster.can(Capability.PROVISION)) {
-            return changes.plan(
-                    cluster,
-                    AdoptedMemberRequests.observe(cluster).add(Optional.ofNullable(host)),
-                    command);
+            var requests = AdoptedMemberRequests.observe(cluster);
+            return requests.requireJoin(
+                    changes.plan(cluster, requests.add(Optional.ofNullable(host)), command));
         }
         var interrupted = interruptedAdd(cluster, command);
         if (interrupted.filter(Operation::succeeded).isPresent()) {
@@ -213,8 +212,9 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
         var onto = Optional.ofNullable(host);
         var command = replaceCommand(cluster, member, onto);
         if (!cluster.can(Capability.PROVISION)) {
-            return changes.plan(
-                    cluster, AdoptedMemberRequests.observe(cluster).replace(member, onto), command);
+            var requests = AdoptedMemberRequests.observe(cluster);
+            return requests.requireJoin(
+                    changes.plan(cluster, requests.replace(member, onto), command));
         }
         if (openIntent(cluster) instanceof Intent.Replace interrupted
                 && cluster.state().journal().names(interrupted.target()).contains(member)) {

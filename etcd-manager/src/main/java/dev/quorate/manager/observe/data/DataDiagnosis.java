@@ -123,7 +123,7 @@ public final class DataDiagnosis implements AutoCloseable {
         if (finding.isEmpty()) {
             return host;
         }
-        String logged = host.exitCause().map(cause -> "; exit cause " + cause.text()).orElse("");
+        String logged = host.exitCause().map(cause -> "; last exit: " + cause.text()).orElse("");
         return host.withExitCause(
                 new HostView.ExitCause(true, false, finding.get().description() + logged));
     }

@@ -217,7 +217,11 @@ install_files() {
 
 # activity PEER_URLS. Prints a value of NodeView.Activity.
 activity() {
-    systemctl -q is-active kubelet.service || refuse "kubelet.service is not active"
+    # While its API server has no etcd, a restarted kubelet exits about once a minute, and systemd starts it again.
+    case $(systemctl show -p ActiveState --value kubelet.service) in
+        active | activating) ;;
+        *) refuse "kubelet.service is not active" ;;
+    esac
     if [ ! -e "$stopped/etcd.yaml" ]; then
         if enabled; then echo RUNNING; else echo STOPPED; fi
     elif enabled || [ -n "$(etcd_processes "$1")" ]; then
@@ -257,11 +261,18 @@ block_etcd() {
     stop_etcd "$1"
 }
 
-# If the owner has written the manifest again, that one is kept.
+# unblock_etcd PEER_URLS. If the owner has written the manifest again, that one is kept.
 unblock_etcd() {
     ! enabled || rm -f "$stopped/etcd.yaml"
     add_pods etcd
     [ ! -d "$stopped" ] || rmdir --ignore-fail-on-non-empty "$stopped"
+    # Before it starts the pod, the kubelet updates the mirror pod. An API server without etcd lets each of those
+    # requests time out, which takes over a minute. A closed port fails them at once.
+    deadline=$(($(date +%s) + 20))
+    while [ -z "$(etcd_processes "$1")" ] && [ "$(date +%s)" -lt $deadline ]; do
+        for pid in $(processes kube-apiserver --etcd-servers=); do kill -s KILL "$pid" 2>/dev/null || true; done
+        sleep 0.2
+    done
 }
 
 # The components may have cached an empty cluster. The kubelet starts them again.

@@ -133,6 +133,10 @@ final class AdoptedRules {
         for (MemberView seen : facts.view().members()) {
             String name = seen.member().label();
             String message;
+            if (seen.member().learner() && facts.manager().operation().isPresent()) {
+                // The operation is about to promote it.
+                continue;
+            }
             if (seen.member().learner()) {
                 message =
                         "learner %s would block kubeadm join (\"too many learner members in cluster\")"

@@ -90,7 +90,12 @@ final class MemberRemedies {
                             .remedy()
                             .orElse(Remedy.NONE)
                             .without(step -> !step.runs(Subcommand.MEMBER_START));
-            return start.then(Subcommand.DR_RECOVER_QUORUM.on(facts.name())).then(runbook);
+            return start.then(
+                            Remedy.check(
+                                    "start any node that is only off, and check the status again;"
+                                            + " if the quorum does not return:"))
+                    .then(Subcommand.DR_RECOVER_QUORUM.on(facts.name()))
+                    .then(runbook);
         }
         return runbook;
     }
