@@ -3,14 +3,11 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.tests.fixture.CommandRun;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -71,23 +68,22 @@ class AdoptedOutageScenariosTest {
                 });
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 4, 7, 10, 13})
-    void memberThatTheFirstObservationMissesIsNotItsOwnReplacement(int secondsUntilReachable)
-            throws IOException {
+    @Test
+    void memberThatTheFirstObservationMissesIsNotItsOwnReplacement() throws IOException {
         AdoptedStory.play(
                 Installation.SYSTEMD,
                 story -> {
                     List<Runnable> reconnect =
-                            Stream.of(1, 2, 3).map(story.site::cutManagement).toList();
-                    story.site.every(
-                            Duration.ofSeconds(secondsUntilReachable),
-                            () -> reconnect.forEach(Runnable::run));
+                            Stream.of(1, 2, 3).map(story.site::cutFromManager).toList();
+                    var pending = new ArrayList<>(reconnect);
+                    // The nodes are inspected after the probes.
+                    story.node(3).onInspection =
+                            () -> {
+                                pending.forEach(Runnable::run);
+                                pending.clear();
+                            };
 
-                    CommandRun run = story.run("member replace h1 --yes");
-                    System.out.println(run);
-                    assertThat(story.owner.changes().contains("remove h1"))
-                            .isEqualTo(run.exitCode() == 0);
+                    story.expectRefusal("member replace h1", "changed while the plan was made");
                 });
     }
 }

@@ -32,6 +32,7 @@ public final class ModelNode {
     public boolean writable = true;
     public boolean runsKubeadm;
     public boolean runsScript;
+    public Runnable onInspection = () -> {};
     public boolean kubeletRestarts = true;
 
     private final World world;
@@ -253,6 +254,7 @@ public final class ModelNode {
 
     /// Models `inspect_member`. The model's logs are short, and have no Raft snapshot.
     NodeFacts facts() {
+        onInspection.run();
         HostFacts host = machine.facts();
         var settings =
                 new NodeFacts.Settings(
