@@ -11,7 +11,13 @@ jobs:
     with: {tier: ci}
   build:
     needs: test
-    runs-on: ubuntu-24.04
+    # The Java runtime and the image's programs come from the build machine.
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
@@ -26,7 +32,7 @@ jobs:
       - name: Check that the tag matches the version
         run: ls "target/release/quorate-${GITHUB_REF_NAME#v}-chart.tgz"
       - uses: actions/upload-artifact@v4
-        with: {name: release, path: target/release, if-no-files-found: error}
+        with: {name: "release-${{ matrix.architecture }}", path: target/release, if-no-files-found: error}
   # A build plugin can leave a process behind, so the key and the write token go to a machine that runs none of the project's code.
   sign:
     needs: build
@@ -36,10 +42,17 @@ jobs:
       contents: write
     steps:
       - uses: actions/download-artifact@v4
-        with: {name: release, path: target/release}
-      - name: Check the files
-        working-directory: target/release
-        run: sha256sum --check --strict SHA256SUMS
+        with: {pattern: release-*, path: built}
+      # Both builds have the chart and the licenses, which do not depend on the architecture.
+      - name: Check and combine the files
+        run: |
+          mkdir -p target/release
+          for build in built/release-arm64 built/release-amd64; do
+            (cd "$build" && sha256sum --check --strict SHA256SUMS)
+            cp "$build"/quorate* target/release
+          done
+          cd target/release
+          sha256sum quorate* >SHA256SUMS
       - name: Sign
         env:
           KEY: ${{ secrets.RELEASE_SIGNING_KEY }}

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,28 @@ class ReleaseIT {
 
         Workstation.withoutTools(Guide.ROOT)
                 .succeed(ShellText.quoted(actionlint) + " .github/workflows/*.yml");
+    }
+
+    @Test
+    void workflowSignsTheFilesOfBothArchitectures() throws IOException {
+        String workflow = Files.readString(Guide.ROOT.resolve(".github/workflows/release.yml"));
+        String combine =
+                workflow.replaceFirst(
+                        "(?s).*Check and combine the files\\s+run: \\|\n(.*?) +- name:.*", "$1");
+        var shell = Workstation.withoutTools(directory);
+        for (String architecture : List.of("amd64", "arm64")) {
+            assertThat(workflow).contains("{architecture: " + architecture);
+            shell.succeed(
+                    "mkdir -p built/release-%1$s; cd $_; echo %1$s | tee quorate_%1$s.deb >quorate-chart.tgz; sha256sum quorate* >SHA256SUMS"
+                            .formatted(architecture));
+        }
+
+        shell.succeed(combine);
+
+        assertThat(shell.succeed("cd target/release; sha256sum --check SHA256SUMS").lines())
+                .containsExactlyInAnyOrder(
+                        "quorate_amd64.deb: OK", "quorate_arm64.deb: OK", "quorate-chart.tgz: OK");
+        shell.run("echo altered >built/release-arm64/quorate_arm64.deb\n" + combine).expect(1);
     }
 
     @Test

@@ -62,7 +62,7 @@ class CollapsedDatabaseIT {
                 .contains("keys may be missing", "revisions up to " + (KEYS + 1));
         var elsewhere = Files.move(collapse(uncompacted, false), directory.resolve("db"));
         assertThat(verify(elsewhere).expectRefusal(13, "skips from revision 1 to").err())
-                .doesNotContain("dr rescue");
+                .contains("quorate dr rescue %s --to-file rescued.db".formatted(elsewhere));
     }
 
     @ParameterizedTest

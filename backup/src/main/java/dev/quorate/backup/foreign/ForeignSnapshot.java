@@ -51,6 +51,8 @@ public record ForeignSnapshot(
         Optional<String> entry,
         Instant modified,
         SnapshotReport report) {
+    private static final Corruption OTHER_PROGRAM =
+            new Corruption(Kind.NOT_A_SNAPSHOT, 0, "it is the bbolt database of another program");
 
     /// Unpacks the file if necessary and verifies it. The file itself is only read.
     ///
@@ -100,12 +102,12 @@ public record ForeignSnapshot(
             throws SnapshotException {
         return finding.kind() == Kind.BUCKET_MISSING
                         && Collections.disjoint(snapshot.buckets(), List.of("key", "meta"))
-                ? new Corruption(
-                        Kind.NOT_A_SNAPSHOT, 0, "it is the bbolt database of another program")
+                ? OTHER_PROGRAM
                 : finding;
     }
 
-    private static OperatorException refusal(Path file, Path database, Corruption finding) {
+    private static OperatorException refusal(Path file, Path database, Corruption finding)
+            throws IOException {
         var category =
                 finding.kind() == Kind.EMPTY
                         ? Corruption.Category.FOREIGN
@@ -126,7 +128,7 @@ public record ForeignSnapshot(
             case FOREIGN ->
                     ErrorCode.NOT_A_SNAPSHOT.error(
                             "%s is not an etcd snapshot: %s".formatted(file, finding.detail()),
-                            formats.then(rescue(file)));
+                            formats.then(mayBeDamaged(file, finding) ? rescue(file) : Remedy.NONE));
             case UNSUPPORTED ->
                     ErrorCode.NOT_A_SNAPSHOT.error(
                             "cannot read %s: %s".formatted(file, finding.detail()), formats);
@@ -153,15 +155,27 @@ public record ForeignSnapshot(
         };
     }
 
-    /// Returns an additional line for the remedy if the file is in a member's data directory.
-    private static Remedy rescue(Path file) {
-        var path = file.toAbsolutePath().normalize();
-        if (!path.endsWith("member/snap/db")) {
-            return Remedy.NONE;
+    /// Without its meta pages, a database does not look like one.
+    private static boolean mayBeDamaged(Path file, Corruption finding) throws IOException {
+        if (dataDirectory(file).isPresent()) {
+            return true;
         }
-        var directory = path.resolve("../../..").normalize();
+        return finding.kind() == Kind.NOT_A_SNAPSHOT
+                && !finding.equals(OTHER_PROGRAM)
+                && DamagedFile.hasPages(file);
+    }
+
+    private static Optional<Path> dataDirectory(Path file) {
+        Path path = file.toAbsolutePath().normalize();
+        return path.endsWith("member/snap/db")
+                ? Optional.of(path.resolve("../../..").normalize())
+                : Optional.empty();
+    }
+
+    /// Prefers the data directory, whose log has more writes and can fill holes.
+    private static Remedy rescue(Path file) {
         return Subcommand.DR_RESCUE
-                .with(directory.toString(), "--to-file", "rescued.db")
+                .with(dataDirectory(file).orElse(file).toString(), "--to-file", "rescued.db")
                 .comment("if there is no intact copy");
     }
 

@@ -63,7 +63,26 @@ final class SnapshotUnpacker {
     ///   snapshot
     static Unpacked unpack(Path file, TemporaryDirectory temporary, TransferListener listener)
             throws IOException {
+        return unpack(file, new SnapshotUnpacker(temporary, listener));
+    }
+
+    /// Like [#unpack], but keeps the part of the snapshot that precedes any damage in the
+    /// packaging.
+    static DamagedFile salvage(Path file, TemporaryDirectory temporary, TransferListener listener)
+            throws IOException {
         var unpacker = new SnapshotUnpacker(temporary, listener);
+        try {
+            return new DamagedFile(file, unpack(file, unpacker).database(), Optional.empty());
+        } catch (SnapshotException damaged) {
+            if (damaged.finding().kind() != Kind.PACKAGING_INVALID || unpacker.database.isEmpty()) {
+                throw damaged;
+            }
+            return new DamagedFile(
+                    file, unpacker.database.get(), Optional.of(damaged.finding().detail()));
+        }
+    }
+
+    private static Unpacked unpack(Path file, SnapshotUnpacker unpacker) throws IOException {
         try (var counted = new CountingInputStream(Files.newInputStream(file))) {
             try {
                 unpacker.read(new BufferedInputStream(counted, BUFFER_BYTES));
@@ -155,9 +174,21 @@ final class SnapshotUnpacker {
     private void extract(InputStream in) throws IOException {
         listener.started("unpacking", 0);
         var chunk = new byte[CHUNK_BYTES];
-        for (int read; (read = in.readNBytes(chunk, 0, chunk.length)) > 0; ) {
-            append(chunk, read);
+        int filled = 0;
+        try {
+            for (int read; (read = in.readNBytes(chunk, filled, PAGE_BYTES)) > 0; ) {
+                filled += read;
+                if (filled + PAGE_BYTES > chunk.length) {
+                    append(chunk, filled);
+                    filled = 0;
+                }
+            }
+        } catch (IOException damaged) {
+            // A rescue can use the pages before the damage.
+            append(chunk, filled);
+            throw damaged;
         }
+        append(chunk, filled);
     }
 
     /// Throws unchecked exceptions, so that a problem with the local disk is not reported as

@@ -6,6 +6,8 @@ import dev.quorate.io.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
 
 /// A directory with mode 0700 for copies of a snapshot, which contain secrets. It is created on
 /// first use, and deleted when it is closed or a signal terminates the process.
@@ -18,6 +20,24 @@ public final class TemporaryDirectory implements AutoCloseable {
     /// @param directory an unpredictable name in an existing directory
     public TemporaryDirectory(Path directory) {
         this.directory = directory;
+    }
+
+    /// Returns a directory for a command that does not use the state directory. Prefers `/var/tmp`,
+    /// because `/tmp` is often in memory and a snapshot can have several GiB.
+    public static TemporaryDirectory outsideState(Map<String, String> environment) {
+        var configured = environment.getOrDefault("TMPDIR", "");
+        var disk = Path.of("/var/tmp");
+        Path parent;
+        if (!configured.isEmpty()) {
+            parent = Path.of(configured);
+        } else if (Files.isWritable(disk)) {
+            parent = disk;
+        } else {
+            parent = Path.of("/tmp");
+        }
+        var directory = parent.resolve("quorate-" + UUID.randomUUID());
+        DiskReserve.register(directory, "TMPDIR");
+        return new TemporaryDirectory(directory);
     }
 
     /// Returns a path in the directory, after checking the free space.

@@ -20,6 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -30,14 +31,15 @@ import java.util.stream.Collectors;
         name = "rescue",
         description = {
             "Rescue the data of an etcd that does not start",
-            "Explains the damage in the data directories of stopped members, and writes a verified"
-                + " snapshot file. Never changes the directories, and needs no backup or state"
-                + " directory. Exits with code 0 if the result is exact, 3 if it is not, and 13 if"
-                + " no key was found."
+            "Explains the damage in the data directories of stopped members, or in a database or"
+                + " snapshot file, and writes a verified snapshot file. Never changes its input,"
+                + " and needs no backup or state directory. Exits with code 0 if the result is"
+                + " exact, 3 if it is not, and 13 if no key was found."
         },
         footer = {
             "  quorate dr rescue /var/lib/etcd --dry-run",
             "  quorate dr rescue /var/lib/etcd --to-file /root/rescued.db",
+            "  quorate dr rescue snapshot.db --to-file rescued.db",
             "  quorate dr rescue node1/etcd node2/etcd node3/etcd --to-file rescued.db"
         })
 public final class DrRescueCommand extends BaseCommand {
@@ -46,11 +48,11 @@ public final class DrRescueCommand extends BaseCommand {
     private static final String INDENT = " ".repeat(11);
 
     @Parameters(
-            paramLabel = "DIR",
+            paramLabel = "PATH",
             arity = "1..*",
             description =
                     "The data directory of a stopped member, or a copy. All must be from one"
-                            + " cluster.")
+                        + " cluster. Or one database or snapshot file, which may be compressed.")
     private List<Path> directories = List.of();
 
     @Option(names = "--to-file", paramLabel = "FILE", description = "The snapshot file to create.")
@@ -90,7 +92,12 @@ public final class DrRescueCommand extends BaseCommand {
                 Optional.ofNullable(version)
                         .map(text -> EtcdVersionOption.parse(text, spec.commandLine()));
         var terminal = terminal();
-        if (!output.format.document()) {
+        boolean inDataDirectory =
+                directories.stream()
+                        .anyMatch(path ->
+                                !Files.isRegularFile(path)
+                                        || path.toAbsolutePath().endsWith("snap/db"));
+        if (!output.format.document() && inDataDirectory) {
             terminal.data(
                     "Stop etcd's service first, and keep it stopped: failed starts overwrite data"
                             + " that can be rescued.");

@@ -2,5 +2,5 @@ package dev.quorate.manager.node;
 
 import dev.quorate.manager.observe.data.DataDiagnosis;
 
-/// Everything with which the control loop reaches the nodes of one adopted cluster.
+/// The objects with which the control loop reaches the nodes of one adopted cluster.
 public record NodeAccess(NodeHosts hosts, DataDiagnosis diagnosis, NodeObserver observer) {}

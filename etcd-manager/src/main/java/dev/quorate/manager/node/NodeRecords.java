@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// What Quorate has last seen on each node while its member served. Without it, a missing mount
-/// looks like lost data, and the data that etcd creates after a loss looks like the member's own.
+/// Records the last state of each node while its member served. Without it, a missing mount looks
+/// like lost data, and the data that etcd creates after a loss looks like the member's own.
 ///
 /// @param nodes by host name
 /// @param obsolete the member ID in the log of each node that had no member's log

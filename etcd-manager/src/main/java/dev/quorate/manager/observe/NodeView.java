@@ -7,7 +7,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.util.Optional;
 
-/// What is known about a node of an adopted cluster, beyond the [HostView] that every host has.
+/// Describes a node of an adopted cluster, beyond the [HostView] that every host has.
 ///
 /// @param member the name that the owner's settings give the member
 /// @param peerUrl empty if the node cannot be inspected and matches no member
@@ -35,7 +35,7 @@ public record NodeView(
         UNKNOWN
     }
 
-    /// How the owner runs etcd.
+    /// Describes how the owner runs etcd.
     ///
     /// @param version of the binary or the image, which a running process may not have yet
     /// @param staticPod whether the kubelet runs etcd
@@ -48,7 +48,7 @@ public record NodeView(
             boolean runsApi,
             boolean startsAtBoot) {}
 
-    /// What the node's data is, compared with what Quorate has seen there before.
+    /// Compares the node's data with what Quorate has seen there before.
     ///
     /// @param recorded whether Quorate has seen the current member serve from this node
     /// @param emptied whether etcd has created new data after the member's data was lost

@@ -49,7 +49,7 @@ import java.util.stream.Stream;
 ///    revisions were reused. The last replay is the result even if it differs. Doubtful keys are
 ///    included only on request.
 /// 4. Write the file, verify its structure, and report a [Verdict] with the known losses. Data with
-///    a CORRUPT alarm is always [Verdict#UNPROVEN].
+///    a CORRUPT alarm or a wrong checksum is always [Verdict#UNPROVEN].
 ///
 /// A replay ends at a gap in the log. It includes entries that are not marked as committed, because
 /// clients may have seen an acknowledgment.
@@ -248,7 +248,7 @@ public final class Rescue {
         long voters = trees.isEmpty() ? 0 : trees.getFirst().records(BucketName.MEMBERS).size();
         if (voters > members.size()) {
             notes.add(
-                    "The cluster had %d members, and the others may have newer writes. If you have their data, pass it too."
+                    "The cluster had %d members, and the others may have newer writes. If you have their data directories, pass all of them."
                             .formatted(voters));
         }
         notes.add("Stored keys and values have no checksum, so flipped bits in them go unnoticed.");

@@ -142,7 +142,9 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                             .formatted(
                                     quoted(member.name),
                                     quoted(String.join(",", member.peerUrls)),
-                                    quoted(own.dataDir().toString())));
+                                    own.onlyFile()
+                                            ? "DATA_DIR"
+                                            : quoted(own.dataDir().toString())));
         }
         return lines.toString();
     }

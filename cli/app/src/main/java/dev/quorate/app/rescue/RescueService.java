@@ -10,6 +10,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.foreign.DamagedFile;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.io.DurableFiles;
@@ -35,8 +36,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Diagnoses the data directories of stopped members, and writes a snapshot file from them. It only
-/// reads them, and does not use the state directory. [Rescue] has the algorithm.
+/// Diagnoses the data directories of stopped members, or a single database or snapshot file, and
+/// writes a snapshot file from them. It only reads them, and does not use the state directory.
+/// [Rescue] has the algorithm.
 public final class RescueService implements Closeable {
 
     private static final String UNCHANGED = "Nothing was changed.";
@@ -44,6 +46,7 @@ public final class RescueService implements Closeable {
     private final EtcdInstaller installer;
     private final Machine machine;
     private final InstantSource clock;
+    private final TemporaryDirectory unpacked;
     private final List<StoppedMember> directories = new ArrayList<>();
     private final List<Damage> findings = new ArrayList<>();
 
@@ -64,10 +67,11 @@ public final class RescueService implements Closeable {
         this.installer = installer;
         this.machine = machine;
         this.clock = clock;
+        this.unpacked = TemporaryDirectory.outsideState(machine.environment());
     }
 
-    /// @throws OperatorException [Failure#BAD_INPUT] if a path is no data directory or is in use,
-    ///   or the directories are from different clusters
+    /// @throws OperatorException [Failure#BAD_INPUT] if a path has no etcd data or is in use, or
+    ///   the directories are from different clusters
     public static RescueService open(
             EtcdInstaller installer,
             Machine machine,
@@ -76,9 +80,9 @@ public final class RescueService implements Closeable {
             ProgressListener progress)
             throws IOException {
         var service = new RescueService(installer, machine, clock);
-        try (var _ = progress.task("Reading the data directories")) {
+        try (var _ = progress.task("Reading the data")) {
             for (var path : paths) {
-                service.add(StoppedMember.open(StoppedMember.containing(path).orElse(path)));
+                service.add(service.read(path, paths.size(), progress));
             }
             return service;
         } catch (InternalError fault) {
@@ -87,6 +91,23 @@ public final class RescueService implements Closeable {
         } catch (Throwable failed) {
             service.close();
             throw failed;
+        }
+    }
+
+    /// Nothing ties a single file to the log of a directory, so the two are never combined.
+    private StoppedMember read(Path path, int sources, ProgressListener progress)
+            throws IOException {
+        Optional<Path> directory = StoppedMember.containing(path);
+        if (directory.isPresent() || !Files.isRegularFile(path)) {
+            return StoppedMember.open(directory.orElse(path));
+        }
+        if (sources > 1) {
+            throw ErrorCode.USAGE.error(
+                    "%s is a file, and a file is rescued alone".formatted(path),
+                    Subcommand.DR_RESCUE.with(path.toString(), "--dry-run"));
+        }
+        try (var transfer = progress.transfer()) {
+            return StoppedMember.open(DamagedFile.open(path, unpacked, transfer));
         }
     }
 
@@ -277,7 +298,8 @@ public final class RescueService implements Closeable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         directories.forEach(StoppedMember::close);
+        unpacked.close();
     }
 }

@@ -32,21 +32,18 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.rescue.read.StoppedMember;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 
 /// Verifies, inspects and imports snapshot files of other tools, and prepares them for a restore.
 public record SnapshotFileService(
@@ -118,7 +115,7 @@ public record SnapshotFileService(
     /// Verifies a file without using the state directory.
     public Verified verify(Path file, ProgressListener progress)
             throws IOException, InterruptedException {
-        try (var temporary = outsideStateDirectory();
+        try (var temporary = TemporaryDirectory.outsideState(machine.environment());
                 var transfer = progress.transfer()) {
             return Verified.of(ForeignSnapshot.open(file, temporary, transfer));
         }
@@ -130,7 +127,7 @@ public record SnapshotFileService(
     /// @param top the number of largest keys to report
     public Details show(Path file, int depth, int top, ProgressListener progress)
             throws IOException, InterruptedException {
-        try (var temporary = outsideStateDirectory();
+        try (var temporary = TemporaryDirectory.outsideState(machine.environment());
                 var transfer = progress.transfer()) {
             var snapshot = ForeignSnapshot.open(file, temporary, transfer);
             try (var database = SnapshotFile.open(snapshot.database())) {
@@ -139,23 +136,6 @@ public record SnapshotFileService(
                         BackupContents.of(ContentReader.read(database, new PathDepth(depth), top)));
             }
         }
-    }
-
-    /// Prefers `/var/tmp`, because `/tmp` is often in memory and a snapshot can have several GiB.
-    private TemporaryDirectory outsideStateDirectory() {
-        var configured = machine.environment().getOrDefault("TMPDIR", "");
-        var disk = Path.of("/var/tmp");
-        Path parent;
-        if (!configured.isEmpty()) {
-            parent = Path.of(configured);
-        } else if (Files.isWritable(disk)) {
-            parent = disk;
-        } else {
-            parent = Path.of("/tmp");
-        }
-        var directory = parent.resolve("quorate-" + UUID.randomUUID());
-        DiskReserve.register(directory, "TMPDIR");
-        return new TemporaryDirectory(directory);
     }
 
     /// Adds a file to a cluster's repository and holds it. The cluster is not contacted.

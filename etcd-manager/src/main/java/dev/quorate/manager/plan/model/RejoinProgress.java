@@ -2,7 +2,7 @@ package dev.quorate.manager.plan.model;
 
 import java.util.Optional;
 
-/// How far the journal shows the repair of a node of an adopted cluster. The node cannot show who
+/// Tracks, from the journal, the repair of a node of an adopted cluster. The node cannot show who
 /// has stopped or removed its member, and the daemon must not undo what the owner has done.
 ///
 /// @param host empty if no repair is unfinished

@@ -25,6 +25,7 @@ public record Damage(String directory, Kind kind, String description, List<Strin
                 "failed to get all reachable pages",
                 "failed to unmarshal mvccpb.KeyValue",
                 NO_SNAPSHOT_FILE),
+        FILE_CHECKSUM("expected sha256"),
         LOG_MISSING("has already been bootstrapped", "wal: file not found"),
         LOG_DAMAGED("crc mismatch", "max entry size limit exceeded", "unexpected EOF"),
         LOG_TORN("unexpected EOF"),

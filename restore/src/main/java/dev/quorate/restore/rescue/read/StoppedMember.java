@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.backup.foreign.DamagedFile;
 import dev.quorate.backup.snapshot.bolt.BucketName;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.restore.rescue.read.Damage.Kind;
@@ -117,6 +118,35 @@ public final class StoppedMember implements Closeable {
         directory.trees.retainAll(directory.trees.stream().limit(1).toList());
         directory.trees.forEach(Tree::precedeLog);
         return directory;
+    }
+
+    /// Opens a database or snapshot file, which has no log.
+    public static StoppedMember open(DamagedFile file) throws IOException {
+        var member = new StoppedMember(file.file());
+        try {
+            member.read(file);
+            return member;
+        } catch (Throwable failed) {
+            member.close();
+            throw failed;
+        }
+    }
+
+    private void read(DamagedFile file) throws IOException {
+        var database = new Database(track(file.database()));
+        databases.put("db", database);
+        trees.addAll(database.trees(log.lastIndex()));
+        diagnose(database);
+        file.failedCheck()
+                .ifPresent(check ->
+                        found(
+                                Kind.FILE_CHECKSUM,
+                                "The file fails its own check, so any key or value may be altered: %s."
+                                        .formatted(check)));
+        // Without a log, it is unknown which member a CORRUPT alarm is about.
+        declaredCorrupt =
+                file.failedCheck().isPresent()
+                        || damage.stream().anyMatch(found -> found.kind() == Kind.CORRUPT_ALARM);
     }
 
     private void read() throws IOException {
@@ -379,7 +409,8 @@ public final class StoppedMember implements Closeable {
         return member.endsWith("member") ? member.resolve("..").normalize() : member;
     }
 
-    /// Returns whether etcd has raised a CORRUPT alarm for this member.
+    /// Returns whether etcd has raised a CORRUPT alarm for this member, or a file fails its
+    /// checksum.
     public boolean declaredCorrupt() {
         return declaredCorrupt;
     }
@@ -387,6 +418,11 @@ public final class StoppedMember implements Closeable {
     /// Returns whether this is a separate `--wal-dir`.
     public boolean onlyLog() {
         return databases.isEmpty() && !Files.isDirectory(member(path).resolve("wal"));
+    }
+
+    /// Returns whether this is a single file instead of a directory.
+    public boolean onlyFile() {
+        return Files.isRegularFile(path);
     }
 
     public RaftLog log() {
