@@ -179,8 +179,9 @@
             <id>dist</id>
             <properties>
                 <image.skip>false</image.skip>
+                <etcd.skip>false</etcd.skip>
                 <image.repository>localhost/quorate</image.repository>
-                <!-- The etcd release in the image; empty for the default version. -->
+                <!-- A further etcd release for the image. -->
                 <image.etcd/>
                 <release.maintainer/>
                 <release.url/>
@@ -265,6 +266,14 @@
                                             <env key="RELEASE_MAINTAINER" value="${release.maintainer}"/>
                                             <env key="RELEASE_URL" value="${release.url}"/>
                                             <env key="IMAGE_REPOSITORY" value="${image.repository}"/>
+                                            <arg value="${lib.directory}/quorate.jar"/>
+                                            <arg value="${project.version}"/>
+                                            <arg value="${project.build.directory}"/>
+                                        </exec>
+                                        <exec executable="${project.basedir}/src/dist/etcd-package" failonerror="true"
+                                              unless:true="${etcd.skip}" xmlns:unless="ant:unless">
+                                            <env key="RELEASE_MAINTAINER" value="${release.maintainer}"/>
+                                            <env key="RELEASE_URL" value="${release.url}"/>
                                             <arg value="${lib.directory}/quorate.jar"/>
                                             <arg value="${project.version}"/>
                                             <arg value="${project.build.directory}"/>

@@ -17,6 +17,9 @@ java_version=${java_version//\"/}
 # Raise this after each quarterly security update of the JDK.
 java_minimum=25.0.5
 
+# The etcd releases in the image and in the package quorate-etcd. The last one is Quorate's default version.
+bundled_etcd='3.5.35 3.6.16'
+
 warn_of_old_java() {
     printf '%s\n' "$java_minimum" "$java_version" | sort -CV ||
         echo "warning: the bundled JDK $java_version is older than $java_minimum and may lack security fixes; set QUORATE_JDK to a newer JDK" >&2
@@ -42,4 +45,16 @@ install_runtime() {
     grep -E '^(IMPLEMENTOR_VERSION|JAVA_RUNTIME_VERSION)=' "$java_home/release" >>"$1/runtime/release"
     # jlink copies the build machine's CAs. Quorate reads those of the machine where it runs.
     rm "$1/runtime/lib/security/cacerts"
+}
+
+# Installs the etcd releases $3 into the directory $1, where the launcher looks for them. The jar $2 obtains them.
+install_etcd() {
+    local version release
+    for version in $3; do
+        release=$("$java_home/bin/java" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED -jar "$2" etcd install "$version" -o json |
+            sed -n 's/^ *"directory" *: "\(.*\)".*/\1/p')
+        find -L "$release" -maxdepth 1 -type f \( -name etcd -o -name etcdctl -o -name etcdutl \) -exec install -D -t "$1/etcd/$version" {} +
+    done
+    install -m 644 "$root/cli/src/dist/licenses/etcd.txt" "$1/etcd/NOTICE"
+    install -m 644 "$root/LICENSE" "$1/etcd/Apache-2.0.txt"
 }

@@ -54,9 +54,10 @@ class ImageIT {
                         .formatted(options, IMAGE, arguments));
     }
 
-    private static void startEtcd(String name, int port) {
+    private static void startEtcd(String name, int port, String program) {
         run(
-                        "-d --network host --entrypoint etcd --user 1001 --name " + name,
+                        "-d --network host --entrypoint %s --user 1001 --name %s"
+                                .formatted(program, name),
                         "--data-dir %s --listen-client-urls %2$s%3$d --advertise-client-urls %2$s%3$d --listen-peer-urls %2$s0"
                                 .formatted(name, "http://127.0.0.1:", port))
                 .expect(0);
@@ -81,7 +82,7 @@ class ImageIT {
     void hasTheStartupCacheAndTheProgramsWithinItsSize() throws IOException {
         assertThat(run("", "version -o json").expect(0).json().path("build").asString())
                 .isNotEmpty();
-        assertThat(Files.size(host.varLib("image.tar"))).isLessThan(130L << 20);
+        assertThat(Files.size(host.varLib("image.tar"))).isLessThan(190L << 20);
         for (var command : new String[] {"version", "cluster list"}) {
             var loaded = run("-e QUORATE_JAVA_OPTS=-Xlog:class+load", command).expect(0).out();
             assertThat(loaded).contains("dev.quorate.cli.Main source: shared objects file");
@@ -105,7 +106,7 @@ class ImageIT {
 
     @Test
     void verifiesAndRescuesInAMountedDirectory() {
-        startEtcd("stopped", 2479);
+        startEtcd("stopped", 2479, "/usr/lib/quorate/etcd/3.5.35/etcd");
         host.succeed(
                 "docker exec stopped etcdctl --endpoints 127.0.0.1:2479 snapshot save saved.db"
                         + " && docker kill stopped && gzip -k /srv/data/saved.db");
@@ -125,7 +126,7 @@ class ImageIT {
 
     @Test
     void backsUpAndDrillsUnderAnyUserWithoutADownload() {
-        startEtcd("serving", 2379);
+        startEtcd("serving", 2379, "etcd");
         startDaemon("prod", "http://127.0.0.1:2379", "--network host --user 4242 --memory 1g");
         await().atMost(DEADLINE)
                 .until(() -> host.succeed("docker exec prod ls -R store").contains("manifest"));
@@ -157,11 +158,11 @@ class ImageIT {
 
     @Test
     void adviceSuitsAContainer() {
-        for (var command : new String[] {"daemon status", "ui", "doctor", "etcd install 3.5.35"}) {
+        for (var command : new String[] {"daemon status", "ui", "doctor", "etcd install 3.7.3"}) {
             var printed = run("--network none", command);
             assertThat(printed.out() + printed.err()).doesNotMatch(HOST_ADVICE);
         }
-        assertThat(run("--network none", "etcd install 3.5.35").err())
-                .contains("-Dimage.etcd=3.5.35");
+        assertThat(run("--network none", "etcd install 3.7.3").err())
+                .contains("-Dimage.etcd=3.7.3");
     }
 }

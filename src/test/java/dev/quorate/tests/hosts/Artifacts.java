@@ -49,6 +49,12 @@ public final class Artifacts {
         }
     }
 
+    /// Returns a directory with the optional packages that have etcd's binaries.
+    public static Path etcdPackages() throws IOException {
+        return buildOnce(
+                "etcd", output -> script("etcd-package").succeed(JAR, VERSION, output.toString()));
+    }
+
     /// Returns the archive of the image. Its startup cache speeds up every command in a pod.
     public static Path image() throws IOException {
         Build build =

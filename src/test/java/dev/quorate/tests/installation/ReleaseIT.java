@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.ShellText;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.tests.fixture.CondaProgram;
 import dev.quorate.tests.hosts.Workstation;
 
@@ -55,6 +56,19 @@ class ReleaseIT {
     }
 
     @Test
+    void bundlesTheDefaultEtcdAndThePreviousMinorVersion() {
+        String bundled =
+                Workstation.withoutTools(Guide.ROOT)
+                        .succeed("root=$PWD; . cli/src/dist/program.sh; echo $bundled_etcd");
+
+        assertThat(bundled)
+                .isEqualTo(
+                        new EtcdVersion(3, EtcdVersion.DEFAULT.minor() - 1, 0).newestKnownPatch()
+                                + " "
+                                + EtcdVersion.DEFAULT);
+    }
+
+    @Test
     void refusesAReleaseWithoutAMaintainer() {
         Workstation.withoutTools(Guide.ROOT)
                 .run("cli/src/dist/release -Drelease.maintainer= -Drelease.url=https://example.com")
@@ -100,13 +114,15 @@ class ReleaseIT {
                     cd first; git init -q; git add -A; git -c user.name=test -c user.email=test commit -qm sources
                     """
                             + guide.script("Build a release"));
-            assertThat(files.succeed(guide.script("Verify a release")).lines()).hasSize(7);
+            assertThat(files.succeed(guide.script("Verify a release")).lines()).hasSize(10);
         } finally {
             shell.run("gpgconf --kill all");
         }
 
         for (var query :
-                List.of("dpkg-deb --field *.deb", "rpm --dbpath \"$PWD/../db\" -qip *.rpm")) {
+                List.of(
+                        "dpkg-deb --field quorate_*.deb",
+                        "rpm --dbpath \"$PWD/../db\" -qip *.rpm")) {
             assertThat(files.succeed(query))
                     .contains("Jane Doe <jane@example.com>", "https://example.com/quorate");
         }
@@ -117,9 +133,9 @@ class ReleaseIT {
             assertThat(files.succeed(query)).contains("example.com/etcd/quorate");
         }
         assertThat(files.succeed("jq -r .components[].name *.cdx.json").lines())
-                .contains("jetcd-core", "picocli", "netty-handler", "openjdk")
+                .contains("jetcd-core", "picocli", "netty-handler", "openjdk", "etcd")
                 .doesNotContain("assertj-core");
-        files.succeed("tar -xf *-linux-*.tar.gz --strip-components=1");
+        files.succeed("tar -xf quorate-[0-9]*-linux-*.tar.gz --strip-components=1");
         assertLicenseTexts(files);
 
         shell.succeed(

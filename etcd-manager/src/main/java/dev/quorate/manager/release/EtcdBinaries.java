@@ -140,7 +140,7 @@ public record EtcdBinaries(
                                             "otherwise remove %s from QUORATE_ETCD_BIN, then run:"
                                                     .formatted(directory)))
                             .then(Subcommand.ETCD_INSTALL.with(version));
-            case ON_PATH ->
+            case BUNDLED, ON_PATH ->
                     Subcommand.ETCD_INSTALL
                             .with(version)
                             .then(

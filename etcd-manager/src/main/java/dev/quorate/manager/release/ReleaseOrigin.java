@@ -7,6 +7,8 @@ import java.util.Optional;
 public enum ReleaseOrigin {
     /// A directory in `QUORATE_ETCD_BIN`.
     CONFIGURED("configured"),
+    /// Installed beside Quorate, by its image or its package `quorate-etcd`.
+    BUNDLED("bundled"),
     /// A directory in `PATH`.
     ON_PATH("path"),
     /// The official release archive, checked against its SHA256SUMS.

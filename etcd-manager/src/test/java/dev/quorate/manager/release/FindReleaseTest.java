@@ -60,6 +60,19 @@ class FindReleaseTest {
     }
 
     @Test
+    void findsABundledReleaseForAnyPatchOfItsMinorVersion() throws Exception {
+        TestMachine.binaries(bench.directory("bundled/3.5.35"), "3.5.35");
+        TestMachine.binaries(bench.directory("bundled/3.6.16"), "3.6.16");
+        bench.with("QUORATE_BUNDLED_ETCD", bench.directory("bundled"));
+
+        EtcdBinaries found = bench.releases().findMinor(EtcdVersion.parse("3.5.16")).orElseThrow();
+
+        assertThat(found.origin()).isEqualTo(ReleaseOrigin.BUNDLED);
+        assertThat(found.directory()).isEqualTo(bench.directory("bundled/3.5.35"));
+        assertThat(bench.releases().findMinor(EtcdVersion.parse("3.7.3"))).isEmpty();
+    }
+
+    @Test
     void skipsWrongVersionRegardlessOfDirectoryName() throws Exception {
         TestMachine.binaries(bench.directory("configured").resolve("3.6.16"), "3.6.15");
         bench.with("QUORATE_ETCD_BIN", bench.directory("configured"));

@@ -27,10 +27,10 @@ import java.util.Optional;
 
 /// Finds, installs and lists the etcd releases on a machine.
 ///
-/// The search order is `QUORATE_ETCD_BIN`, the cache and `PATH`. A missing version is installed
-/// from the first source that works: the official archive, a build from Go modules, or Debian's
-/// packages. Releases for another platform come only from the cache, the official archive or Go
-/// modules.
+/// The search order is `QUORATE_ETCD_BIN`, the cache, the bundled releases and `PATH`. A missing
+/// version is installed from the first source that works: the official archive, a build from Go
+/// modules, or Debian's packages. Releases for another platform come only from the cache, the
+/// official archive or Go modules.
 public final class EtcdReleases {
     private static final String COPIES = "copied";
 
@@ -258,6 +258,10 @@ public final class EtcdReleases {
             return cached;
         }
         reasons.add("cache: no etcd %s in %s".formatted(version, cache.versions()));
+        var bundled = firstOf(searchPath.bundled(version), version, reasons);
+        if (bundled.isPresent()) {
+            return bundled;
+        }
         var onPath = firstOf(searchPath.onPath(), version, reasons);
         if (onPath.isEmpty()) {
             reasons.add("PATH: no etcd " + version);

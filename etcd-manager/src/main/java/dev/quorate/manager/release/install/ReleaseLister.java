@@ -13,8 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/// Lists the releases on this machine: configured directories, cache, `PATH`.
+/// Lists the releases on this machine: configured directories, cache, bundled releases, `PATH`.
 final class ReleaseLister {
     private final ReleaseCache cache;
     private final SearchPath searchPath;
@@ -47,7 +48,9 @@ final class ReleaseLister {
                                 compare(now.digest(), Optional.of(binaries.digests()))));
             }
         }
-        for (var place : searchPath.onPath()) {
+        for (var place :
+                Stream.concat(searchPath.bundled().stream(), searchPath.onPath().stream())
+                        .toList()) {
             outside(place, seen).ifPresent(releases::add);
         }
         seen.save();

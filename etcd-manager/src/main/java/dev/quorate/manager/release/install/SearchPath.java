@@ -15,6 +15,10 @@ import java.util.stream.Stream;
 /// Finds the directories outside the cache that may contain etcd binaries.
 final class SearchPath {
     static final String CONFIGURED = "QUORATE_ETCD_BIN";
+
+    /// Set by the launcher of an installed Quorate.
+    private static final String BUNDLED = "QUORATE_BUNDLED_ETCD";
+
     static final String PATH = "PATH";
 
     private final Machine machine;
@@ -29,8 +33,11 @@ final class SearchPath {
             return directory.resolve(EtcdBinary.ETCD.fileName());
         }
 
-        /// Returns the environment variable that led to this directory.
+        /// Returns the environment variable or the package that led to this directory.
         String variable() {
+            if (origin == ReleaseOrigin.BUNDLED) {
+                return "quorate-etcd";
+            }
             return origin == ReleaseOrigin.CONFIGURED ? CONFIGURED : PATH;
         }
     }
@@ -53,16 +60,29 @@ final class SearchPath {
 
     /// Returns all configured directories and their direct subdirectories that contain etcd.
     List<Location> configured() throws IOException {
+        return below(CONFIGURED, ReleaseOrigin.CONFIGURED);
+    }
+
+    List<Location> bundled() throws IOException {
+        return below(BUNDLED, ReleaseOrigin.BUNDLED);
+    }
+
+    List<Location> bundled(EtcdVersion version) throws IOException {
+        return bundled().stream()
+                .filter(place -> place.directory().endsWith(version.toString()))
+                .toList();
+    }
+
+    private List<Location> below(String variable, ReleaseOrigin origin) throws IOException {
         var places = new ArrayList<Location>();
-        for (var directory : machine.directories(CONFIGURED)) {
+        for (var directory : machine.directories(variable)) {
             if (!Files.isDirectory(directory)) {
                 continue;
             }
             try (Stream<Path> children = Files.list(directory)) {
                 Stream.concat(Stream.of(directory), children.sorted())
                         .filter(SearchPath::containsEtcd)
-                        .forEach(holder ->
-                                places.add(new Location(ReleaseOrigin.CONFIGURED, holder)));
+                        .forEach(holder -> places.add(new Location(origin, holder)));
             }
         }
         return places;
