@@ -223,6 +223,20 @@ class SshHostIT extends HostContract {
     }
 
     @Test
+    void namesRequirettyInsteadOfAPassword() {
+        server.succeed("echo 'Defaults:ops requiretty' >>/etc/sudoers.d/ops");
+
+        assertThatThrownBy(this::facts)
+                .hasMessageContaining("must have a tty")
+                .isInstanceOfSatisfying(
+                        SshException.class,
+                        failed ->
+                                assertThat(failed.error().remedy().text())
+                                        .contains("!requiretty")
+                                        .doesNotContain("password"));
+    }
+
+    @Test
     void hostWithoutSshdIsNotSilent() {
         server.succeed("systemctl stop ssh; pkill -x sshd || true");
         assertSshFails(ErrorCode.SSH_REFUSED, "connection refused");

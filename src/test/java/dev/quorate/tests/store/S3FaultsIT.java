@@ -505,4 +505,14 @@ class S3FaultsIT {
                     .isInstanceOf(UnreadableException.class);
         }
     }
+
+    @Test
+    void findsTheCauseOfADeniedHead() throws Exception {
+        try (var store = open()) {
+            store.put(KEY, ObjectSource.of(new byte[] {1}), PutCondition.ALWAYS);
+            proxy.setBehavior(_ -> new Action.Answer(403, "InvalidAccessKeyId"));
+
+            assertFails(() -> store.find(KEY), ErrorCode.STORE_LOGIN_FAILED, "InvalidAccessKeyId");
+        }
+    }
 }

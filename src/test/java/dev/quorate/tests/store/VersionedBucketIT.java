@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.app.adoption.StoreTrial;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
@@ -14,6 +15,7 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.MinioServer;
 
 import org.junit.jupiter.api.AfterEach;
@@ -29,6 +31,7 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -194,5 +197,64 @@ class VersionedBucketIT {
                 assertThat(read(store, "" + bytes, 0)).hasSize(bytes);
             }
         }
+    }
+
+    @Test
+    void passesTheTrialOfAnAdoptionWithAes256InALockedBucket() throws Exception {
+        server.createLockedBucket("bucket");
+        var address =
+                StoreAddress.parse("s3://bucket/etcd", options().withSse(Optional.of("AES256")));
+        var warnings = new ArrayList<String>();
+
+        new StoreTrial(
+                        (at, settings) -> Stores.open(at, settings.withKeys(MinioServer.ROOT)),
+                        address,
+                        "dev")
+                .run(warnings::add);
+
+        assertThat(warnings).isEmpty();
+        assertThat(
+                        server.admin()
+                                .listObjectVersions(request -> request.bucket("bucket"))
+                                .versions())
+                .isNotEmpty()
+                .allSatisfy(version -> {
+                    var head =
+                            server.admin()
+                                    .headObject(request ->
+                                            request.bucket("bucket")
+                                                    .key(version.key())
+                                                    .versionId(version.versionId()));
+                    assertThat(head.serverSideEncryptionAsString()).isEqualTo("AES256");
+                });
+    }
+
+    @Test
+    void trialWarnsIfVersionsCannotBeRead() throws Exception {
+        server.createLockedBucket("bucket");
+        var warnings = new ArrayList<String>();
+        try (var proxy = FaultyProxy.inFrontOf(server.endpoint())) {
+            proxy.setBehavior(request ->
+                    request.target().contains("versionId=")
+                            ? new FaultyProxy.Action.Answer(403, "AccessDenied")
+                            : new FaultyProxy.Action.Forward(request));
+            var options =
+                    new StoreAddress.Options(
+                            Optional.of(proxy.endpoint()),
+                            Optional.empty(),
+                            true,
+                            Optional.empty());
+
+            new StoreTrial(
+                            (at, settings) -> Stores.open(at, settings.withKeys(MinioServer.ROOT)),
+                            StoreAddress.parse("s3://bucket", options),
+                            "dev")
+                    .run(warnings::add);
+        }
+
+        assertThat(warnings)
+                .singleElement()
+                .asString()
+                .contains("--store-time", "s3:GetObjectVersion");
     }
 }

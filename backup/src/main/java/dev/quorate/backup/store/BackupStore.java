@@ -26,12 +26,18 @@ public interface BackupStore extends AutoCloseable {
     /// @throws java.nio.file.NoSuchFileException if the object does not exist
     InputStream open(ObjectKey key, long offset) throws IOException;
 
-    /// Lists the objects under `folder` in key order, fetching pages as the stream is consumed.
-    /// Names that are not valid keys are skipped. The caller closes the stream.
+    /// Lists the objects under `folder` in key order, using bounded memory. Names that are not
+    /// valid keys are skipped. The caller closes the stream.
     ///
     /// @param folder empty, or a key followed by a slash, so that `prod/` does not match
     ///   `prod-two/`
     Stream<StoredObject> list(String folder) throws IOException;
+
+    /// Lists with a given page size, if the store has pages. A few objects then show whether a long
+    /// listing works.
+    default Stream<StoredObject> list(String folder, int pageKeys) throws IOException {
+        return list(folder);
+    }
 
     /// Lists the names of the top-level folders.
     default List<String> folders() throws IOException {

@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /// A minimal fake S3 server on the loopback interface.
@@ -29,6 +30,11 @@ public final class LocalS3 {
 
     /// Starts a server that responds to every request with a document.
     public static HttpServer serve(Supplier<String> document) throws IOException {
+        return serve(() -> 200, document);
+    }
+
+    public static HttpServer serve(IntSupplier status, Supplier<String> document)
+            throws IOException {
         var server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext(
@@ -37,7 +43,7 @@ public final class LocalS3 {
                     try (exchange) {
                         var content = document.get().getBytes(UTF_8);
                         exchange.getResponseHeaders().add("Content-Type", "application/xml");
-                        exchange.sendResponseHeaders(200, content.length);
+                        exchange.sendResponseHeaders(status.getAsInt(), content.length);
                         exchange.getResponseBody().write(content);
                     }
                 });

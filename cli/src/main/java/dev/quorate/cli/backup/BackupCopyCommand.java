@@ -53,6 +53,12 @@ public final class BackupCopyCommand extends RepositoryCommand {
     @Option(names = "--to-s3-ca", paramLabel = "FILE", description = "CA certificates for --to.")
     private @Nullable String ca;
 
+    @Option(
+            names = "--to-s3-sse",
+            paramLabel = "ALGORITHM",
+            description = "Server-side encryption for --to.")
+    private @Nullable String sse;
+
     @Option(names = "--to-s3-kms-key-id", paramLabel = "KEY", description = "KMS key for --to.")
     private @Nullable String kmsKeyId;
 
@@ -92,7 +98,8 @@ public final class BackupCopyCommand extends RepositoryCommand {
                         .with(
                                 Optional.ofNullable(profile),
                                 Optional.ofNullable(kmsKeyId),
-                                Optional.ofNullable(storageClass));
+                                Optional.ofNullable(storageClass))
+                        .withSse(Optional.ofNullable(sse));
         if (!options.equals(StoreAddress.Options.NONE) && (to == null || !to.startsWith("s3:"))) {
             throw usageError("--to-profile and --to-s3-* options require --to s3://BUCKET/PREFIX");
         }

@@ -132,7 +132,7 @@ record AdoptionFlow(
         } else {
             terminal.confirmSpec(change, confirm, cluster.name(), changes);
             terminal.print(
-                    service.change(cluster, desired, change.lockTimeout(), caller),
+                    service.change(cluster, desired, change.lockTimeout(), caller, terminal),
                     format,
                     _ -> terminal.data("Updated the " + subject));
         }

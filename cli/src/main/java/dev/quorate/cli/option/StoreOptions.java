@@ -61,6 +61,12 @@ public final class StoreOptions {
     @Nullable String profile;
 
     @Option(
+            names = "--s3-sse",
+            paramLabel = "ALGORITHM",
+            description = "Server-side encryption to request for new objects: AES256 or aws:kms.")
+    @Nullable String sse;
+
+    @Option(
             names = "--s3-kms-key-id",
             paramLabel = "KEY",
             description = "KMS key with which S3 encrypts new objects.")
@@ -146,7 +152,8 @@ public final class StoreOptions {
                                 .with(
                                         Optional.ofNullable(profile),
                                         Optional.ofNullable(kmsKeyId),
-                                        Optional.ofNullable(storageClass))));
+                                        Optional.ofNullable(storageClass))
+                                .withSse(Optional.ofNullable(sse))));
     }
 
     /// Returns the given options as command-line arguments.
@@ -172,6 +179,7 @@ public final class StoreOptions {
         }
         add(arguments, "--s3-ca", ca);
         add(arguments, "--s3-profile", profile);
+        add(arguments, "--s3-sse", sse);
         add(arguments, "--s3-kms-key-id", kmsKeyId);
         add(arguments, "--s3-storage-class", storageClass);
         return arguments;

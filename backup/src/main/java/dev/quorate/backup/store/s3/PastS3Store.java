@@ -25,7 +25,7 @@ import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /// A read-only view of a versioned bucket as it was just before a time, by the bucket's clock.
@@ -93,85 +93,74 @@ public final class PastS3Store implements BackupStore {
                     Remedy.check("run the command without --store-time"));
         }
         checked = true;
-        var listing = new Listing(prefix);
-        listing.fetch();
-        return Stream.generate(listing::next)
-                .takeWhile(Optional::isPresent)
-                .map(Optional::orElseThrow);
+        return SortedListing.of(new Listing(prefix), PastS3Store::newer)
+                .filter(version -> version.id() != null)
+                .map(this::remember);
     }
 
-    /// Selects the last version of each key before the time, holding one page in memory.
-    private final class Listing {
+    private Version remember(Version version) {
+        listed.put(version.object().key(), version);
+        return version;
+    }
+
+    /// Times may be truncated to seconds. Among equal times, the first version is the newest, and
+    /// data is preferred to a delete marker.
+    private static Version newer(Version first, Version next) {
+        return next.object().modified().isAfter(first.object().modified()) ? next : first;
+    }
+
+    /// Fetches the versions and delete markers from before the time.
+    private final class Listing implements SortedListing.Pages<Version> {
         private final String prefix;
-        private final TreeMap<ObjectKey, Version> selected = new TreeMap<>();
         private @Nullable String keyMarker;
         private @Nullable String versionMarker;
-        private boolean complete;
 
         Listing(String prefix) {
             this.prefix = prefix;
         }
 
-        Optional<Version> next() {
-            while (!complete || !selected.isEmpty()) {
-                // The next page may have more versions of the last key.
-                if (complete || selected.size() > 1) {
-                    var version = selected.pollFirstEntry().getValue();
-                    if (version.id() != null) {
-                        listed.put(version.object().key(), version);
-                        return Optional.of(version);
-                    }
-                } else {
-                    try {
-                        fetch();
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                }
-            }
-            return Optional.empty();
-        }
-
-        void fetch() throws IOException {
+        @Override
+        public boolean fetch(BiConsumer<ObjectKey, Version> entries) throws IOException {
             var page = bucket.versions(prefix, keyMarker, versionMarker);
-            page.versions()
-                    .forEach(each ->
-                            add(
-                                    each.key(),
-                                    each.size(),
-                                    each.lastModified(),
-                                    Objects.requireNonNullElse(each.versionId(), "null")));
-            page.deleteMarkers().forEach(each -> add(each.key(), 0, each.lastModified(), null));
-            complete = !Boolean.TRUE.equals(page.isTruncated());
-            if (!complete
-                    && (page.nextKeyMarker() == null
-                            || (page.nextKeyMarker().equals(keyMarker)
-                                    && Objects.equals(
-                                            page.nextVersionIdMarker(), versionMarker)))) {
-                throw S3Listing.unusable(
-                        ErrorCode.STORE_FAILED,
+            for (var each : page.versions()) {
+                add(
+                        entries,
+                        each.key(),
+                        each.size(),
+                        each.lastModified(),
+                        Objects.requireNonNullElse(each.versionId(), "null"));
+            }
+            for (var each : page.deleteMarkers()) {
+                add(entries, each.key(), 0, each.lastModified(), null);
+            }
+            if (!Boolean.TRUE.equals(page.isTruncated())) {
+                return false;
+            }
+            if (page.nextKeyMarker() == null
+                    || (page.nextKeyMarker().equals(keyMarker)
+                            && Objects.equals(page.nextVersionIdMarker(), versionMarker))) {
+                throw SortedListing.unusable(
                         "it is truncated but cannot be continued",
-                        Remedy.check("use a server that supports ListObjectVersions"));
+                        "use a server that supports ListObjectVersions");
             }
             keyMarker = page.nextKeyMarker();
             versionMarker = page.nextVersionIdMarker();
+            return true;
         }
 
-        /// Times may be truncated to seconds. Among equal times, the first version is the newest,
-        /// and data is preferred to a delete marker.
-        private void add(String name, long bytes, Instant modified, @Nullable String id) {
-            if (!modified.isBefore(time)) {
-                return;
+        private void add(
+                BiConsumer<ObjectKey, Version> entries,
+                String name,
+                long bytes,
+                Instant modified,
+                @Nullable String id) {
+            if (modified.isBefore(time)) {
+                ObjectKey.ofListed(bucket.relative(name))
+                        .ifPresent(key ->
+                                entries.accept(
+                                        key,
+                                        new Version(new StoredObject(key, bytes, modified), id)));
             }
-            ObjectKey.ofListed(bucket.relative(name))
-                    .ifPresent(key ->
-                            selected.merge(
-                                    key,
-                                    new Version(new StoredObject(key, bytes, modified), id),
-                                    (first, next) ->
-                                            modified.isAfter(first.object().modified())
-                                                    ? next
-                                                    : first));
         }
     }
 

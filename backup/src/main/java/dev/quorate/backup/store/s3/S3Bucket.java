@@ -1,5 +1,7 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.Waiting;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.backup.store.StoreSettings;
@@ -75,7 +77,10 @@ final class S3Bucket implements AutoCloseable {
         this.settings = settings;
         this.failures = connection.failures();
         this.kmsKeyId = address.options().kmsKeyId().orElse(null);
-        this.encryption = kmsKeyId == null ? null : ServerSideEncryption.AWS_KMS;
+        this.encryption =
+                kmsKeyId == null
+                        ? address.options().sse().map(ServerSideEncryption::fromValue).orElse(null)
+                        : ServerSideEncryption.AWS_KMS;
         this.storageClass = address.options().storageClass().orElse(null);
     }
 
@@ -122,6 +127,8 @@ final class S3Bucket implements AutoCloseable {
                                 .commonPrefixes()
                                 .stream()
                                 .map(folder -> relative(folder.prefix()).replace("/", ""))
+                                .distinct()
+                                .sorted()
                                 .toList());
     }
 
@@ -133,8 +140,29 @@ final class S3Bucket implements AutoCloseable {
     /// Returns empty on 404. A 403 throws, because servers also return it for a missing object if
     /// the user lacks list permission.
     Optional<HeadObjectResponse> head(String name) throws IOException {
+        try {
+            return sendHead(name);
+        } catch (OperatorException failed) {
+            if (failed.code() == ErrorCode.STORE_DENIED) {
+                throwRefusalOfGet(name);
+            }
+            throw failed;
+        }
+    }
+
+    /// The response to HEAD has no body, so only a GET tells a missing permission from a revoked
+    /// key.
+    private void throwRefusalOfGet(String name) throws IOException {
+        try {
+            get(name, null, 0, 0).abort();
+        } catch (NoSuchFileException _) {
+            // The caller reports the refusal of HEAD.
+        }
+    }
+
+    private Optional<HeadObjectResponse> sendHead(String name) throws IOException {
         return call(
-                S3Operation.GET,
+                S3Operation.HEAD,
                 name,
                 () -> {
                     try {

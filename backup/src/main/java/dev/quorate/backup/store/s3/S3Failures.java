@@ -36,8 +36,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 /// Only the error code and the server's message are used, truncated and without control characters,
 /// so keys, signatures and credentials never appear in the output.
 final class S3Failures {
-    private static final int SERVER_MESSAGE_LENGTH_MAX = 200;
-    private static final Pattern EXPECTED_REGION = Pattern.compile("expecting '([a-z0-9-]+)'");
+    private static final int SERVER_MESSAGE_LENGTH_MAX = 500;
+    private static final Pattern EXPECTED_REGION = Pattern.compile("expecting '([A-Za-z0-9-]+)'");
     private static final String NOTHING_WRITTEN = "No object in the backup store was changed.";
     private static final String PERHAPS_WRITTEN =
             "The object may or may not have been written. It is safe to run the command again.";
@@ -198,10 +198,14 @@ final class S3Failures {
             case "PermanentRedirect",
                     "AuthorizationHeaderMalformed",
                     "IllegalLocationConstraintException",
+                    "InvalidRegion",
                     "TemporaryRedirect",
                     "Redirect" ->
                     wrongRegion(e);
-            case "QuotaExceeded", "InsufficientCapacity", "XMinioStorageFull" ->
+            case "QuotaExceeded",
+                    "InsufficientCapacity",
+                    "XMinioStorageFull",
+                    "XMinioAdminBucketQuotaExceeded" ->
                     denied(
                             ErrorCode.STORE_FULL,
                             "%s has no space left for bucket %s (%s)"
@@ -217,9 +221,7 @@ final class S3Failures {
         if (status == 301 || status == 307 || status == 308) {
             return wrongRegion(e);
         }
-        if (status == 401 || status == 403) {
-            return accessDenied(e, operation, key);
-        }
+
         if (status == 429 || (status >= 500 && status != 501)) {
             // A server that has lost one object answers its downloads with 500.
             boolean oneObject =
@@ -248,36 +250,25 @@ final class S3Failures {
                             "if the port uses TLS, use https:// in " + settings.endpointOrigin()),
                     e);
         }
-        return failure(
-                ErrorCode.STORE_FAILED,
-                "%s returned %s for %s%s"
-                        .formatted(
-                                server(), statusLine(e), operation.permission(), messageSuffix(e)),
-                NOTHING_WRITTEN,
-                Remedy.check(
-                        "check that the endpoint is an S3-compatible server, and check the bucket's"
-                                + " settings"),
-                e);
+        return refused(e, operation, key);
     }
 
-    private OperatorException accessDenied(
-            AwsServiceException e, S3Operation operation, String key) {
-        var resource = "arn:aws:s3:::" + address.bucket() + (operation.onBucket() ? "" : "/" + key);
-        return denied(
-                ErrorCode.STORE_DENIED,
-                "%s denied %s on %s%s"
-                        .formatted(server(), operation.permission(), resource, messageSuffix(e)),
-                Remedy.check(
-                        "grant %s on %s%s"
-                                .formatted(
-                                        operation.permission(),
-                                        resource,
-                                        operation == S3Operation.GET
-                                                ? ", and s3:ListBucket on arn:aws:s3:::%s; without it,"
-                                                                .formatted(address.bucket())
-                                                        + " S3 reports a missing object as denied"
-                                                : "")),
-                e);
+    private OperatorException refused(AwsServiceException e, S3Operation operation, String key) {
+        var refusal =
+                new S3Refusal(e.statusCode(), code(e), serverMessage(e), operation, key, settings);
+        String problem =
+                "%s returned %s for %s".formatted(server(), statusLine(e), operation.permission());
+        if (refusal.isDenial()) {
+            problem =
+                    "%s denied %s on %s: %s"
+                            .formatted(
+                                    server(),
+                                    operation.permission(),
+                                    refusal.resource(),
+                                    statusLine(e));
+        }
+        S3Refusal.Advice advice = refusal.advice();
+        return denied(advice.code(), problem + messageSuffix(e), advice.remedy(), e);
     }
 
     /// Thawing takes hours and a restore needs many objects, so the remedy thaws the cluster's
@@ -352,10 +343,11 @@ final class S3Failures {
         return denied(
                 ErrorCode.STORE_MISSING,
                 "bucket %s is not in the configured region%s (%s)"
-                        .formatted(
-                                address.bucket(),
-                                region.map(name -> ", but in " + name).orElse(""),
-                                statusLine(e)),
+                                .formatted(
+                                        address.bucket(),
+                                        region.map(name -> ", but in " + name).orElse(""),
+                                        statusLine(e))
+                        + (region.isEmpty() ? messageSuffix(e) : ""),
                 region.map(name ->
                                 Remedy.check(
                                         "set %s to %s, and remove any endpoint for another region"
@@ -542,7 +534,7 @@ final class S3Failures {
     }
 
     private static String statusLine(AwsServiceException e) {
-        return (e.statusCode() + " " + code(e)).strip();
+        return truncate(e.statusCode() + " " + code(e));
     }
 
     private static String messageSuffix(AwsServiceException e) {

@@ -1,113 +1,65 @@
 package dev.quorate.backup.store.s3;
 
-import dev.quorate.ErrorCode;
-import dev.quorate.OperatorException;
-import dev.quorate.Remedy;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 
 import org.jspecify.annotations.Nullable;
 
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.ArrayDeque;
-import java.util.Iterator;
-import java.util.NoSuchElementException;
-import java.util.Objects;
-import java.util.Queue;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
-/// Iterates over the objects under a folder, holding one page in memory.
-final class S3Listing implements Iterator<StoredObject> {
-    private static final int PAGE_KEYS = 1000;
+/// Fetches the objects under a folder, page by page.
+final class S3Listing implements SortedListing.Pages<StoredObject> {
+    static final int PAGE_KEYS = 1000;
+
+    private static final String ADVICE = "use a server that supports ListObjectsV2";
 
     private final S3Bucket bucket;
     private final String folder;
-    private final Queue<StoredObject> page = new ArrayDeque<>();
+    private final int pageKeys;
+    private final Set<String> pageEnds = new HashSet<>();
     private @Nullable String continuation;
-    private boolean complete;
-    private String last = "";
 
-    private S3Listing(S3Bucket bucket, String folder) {
+    private S3Listing(S3Bucket bucket, String folder, int pageKeys) {
         this.bucket = bucket;
         this.folder = folder;
+        this.pageKeys = pageKeys;
     }
 
-    /// Fetches the first page immediately, so that a denied listing fails here.
-    static S3Listing open(S3Bucket bucket, String folder) throws IOException {
-        var listing = new S3Listing(bucket, folder);
-        listing.fetch();
-        return listing;
-    }
-
-    @Override
-    public boolean hasNext() {
-        while (page.isEmpty() && !complete) {
-            try {
-                fetch();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-        return !page.isEmpty();
+    /// Skips duplicates, which can occur if the bucket changes during the listing.
+    static Stream<StoredObject> open(S3Bucket bucket, String folder, int pageKeys)
+            throws IOException {
+        return SortedListing.of(new S3Listing(bucket, folder, pageKeys), (first, _) -> first);
     }
 
     @Override
-    public StoredObject next() {
-        if (!hasNext()) {
-            throw new NoSuchElementException();
-        }
-        return page.remove();
-    }
-
-    private void fetch() throws IOException {
-        var response = bucket.list(folder, continuation, PAGE_KEYS);
-        for (var object : response.contents()) {
-            add(object);
-        }
-        var following = response.nextContinuationToken();
-        complete = !Boolean.TRUE.equals(response.isTruncated());
-        if (!complete && following == null) {
-            throw unusable(
-                    ErrorCode.STORE_FAILED,
-                    "it is truncated but has no continuation token",
-                    Remedy.check("use a server that supports ListObjectsV2"));
-        }
-        if (!complete && Objects.equals(following, continuation)) {
-            throw unordered("the server returned the same page twice");
-        }
-        continuation = following;
-    }
-
-    /// Skips duplicates, which can occur if the bucket changes during the listing. Rejects keys out
-    /// of order, because such a listing may be incomplete.
-    private void add(S3Object object) {
-        var order = object.key().compareTo(last);
-        if (order < 0) {
-            throw unordered("keys are out of order (%s after %s)".formatted(object.key(), last));
-        }
-        if (order > 0) {
+    public boolean fetch(BiConsumer<ObjectKey, StoredObject> entries) throws IOException {
+        ListObjectsV2Response page = bucket.list(folder, continuation, pageKeys);
+        for (S3Object object : page.contents()) {
             ObjectKey.ofListed(bucket.relative(object.key()))
-                    .map(key -> new StoredObject(key, object.size(), object.lastModified()))
-                    .ifPresent(page::add);
+                    .ifPresent(key ->
+                            entries.accept(
+                                    key,
+                                    new StoredObject(key, object.size(), object.lastModified())));
         }
-        last = object.key();
-    }
-
-    private static OperatorException unordered(String what) {
-        return unusable(
-                ErrorCode.STORE_FAILED,
-                what,
-                Remedy.check(
-                        "use a server or bucket type that lists keys in order, such as an S3"
-                                + " general purpose bucket"));
-    }
-
-    static OperatorException unusable(ErrorCode code, String what, Remedy remedy) {
-        return code.error(
-                "invalid listing from the backup store: %s".formatted(what),
-                "No object in the backup store was changed.",
-                remedy);
+        if (!Boolean.TRUE.equals(page.isTruncated())) {
+            return false;
+        }
+        continuation = page.nextContinuationToken();
+        if (continuation == null) {
+            throw SortedListing.unusable("it is truncated but has no continuation token", ADVICE);
+        }
+        // Tokens are opaque, so the same page can have a new one each time.
+        String end = page.contents().isEmpty() ? continuation : page.contents().getLast().key();
+        if (!pageEnds.add(end)) {
+            throw SortedListing.unusable("the server returned the same page twice", ADVICE);
+        }
+        return true;
     }
 }

@@ -4,6 +4,7 @@ package dev.quorate.backup.store.s3;
 enum S3Operation {
     LIST("s3:ListBucket", false),
     GET("s3:GetObject", false),
+    HEAD("s3:GetObject", false),
     LIST_VERSIONS("s3:ListBucketVersions", false),
     GET_VERSION("s3:GetObjectVersion", false),
     PUT("s3:PutObject", true),

@@ -30,10 +30,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /// A backup store in an S3-compatible bucket.
 ///
@@ -186,15 +183,17 @@ public final class S3Store implements BackupStore {
 
     @Override
     public Stream<StoredObject> list(String folder) throws IOException {
+        return list(folder, S3Listing.PAGE_KEYS);
+    }
+
+    @Override
+    public Stream<StoredObject> list(String folder, int pageKeys) throws IOException {
         if (!folder.isEmpty()) {
             KeyPrefix.key(folder);
         }
-        var listing = S3Listing.open(bucket, folder);
+        Stream<StoredObject> objects = S3Listing.open(bucket, folder, pageKeys);
         accessChecked = true;
-        return StreamSupport.stream(
-                Spliterators.spliteratorUnknownSize(
-                        listing, Spliterator.ORDERED | Spliterator.NONNULL | Spliterator.DISTINCT),
-                false);
+        return objects;
     }
 
     @Override

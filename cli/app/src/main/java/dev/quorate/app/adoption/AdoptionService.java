@@ -34,9 +34,6 @@ import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.store.BackupStore;
-import dev.quorate.backup.store.ObjectKey;
-import dev.quorate.backup.store.ObjectSource;
-import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
@@ -100,7 +97,7 @@ import java.util.function.UnaryOperator;
 ///
 /// [#apply] then makes the changes:
 ///
-/// 5. Check the store again, and write and delete a test object.
+/// 5. Check the store again, and run a [StoreTrial] on each store.
 /// 6. For a takeover, store the list of the objects that the new key endorses. Then forget any
 ///    registration of this name, because its key does not own the store. That deletes its copied
 ///    credentials, which the next step saves again.
@@ -117,7 +114,6 @@ public record AdoptionService(
         ClusterBinaries binaries,
         InstantSource clock) {
     private static final String NOT_REGISTERED = "Nothing was registered.";
-    private static final ObjectKey ACCESS_CHECK = new ObjectKey("quorate-access-check.txt");
 
     private static final Set<ErrorCode> NOT_OWNER =
             Set.of(ErrorCode.STORE_OF_ANOTHER_CLUSTER, ErrorCode.STORE_DOCUMENT_DAMAGED);
@@ -272,6 +268,7 @@ public record AdoptionService(
             throws IOException, InterruptedException {
         ClusterSpec spec = plan.spec();
         Optional<Takeover> takeover = checkStore(spec, plan.trust(), /* write= */ true, progress);
+        trySecondary(spec, progress);
         if (takeover.isPresent()) {
             SuccessorKey successor = takeover.get().successor();
             successor.write(
@@ -541,7 +538,7 @@ public record AdoptionService(
                 .orElse(new StoreAddress.Directory(clusters.managerState().store()));
     }
 
-    /// @param write whether to also create and delete an object
+    /// @param write whether to also run a [StoreTrial]
     /// @return the takeover that the repository needs, if any
     private Optional<Takeover> checkStore(
             ClusterSpec spec, Trust trust, boolean write, ProgressListener progress)
@@ -584,7 +581,7 @@ public record AdoptionService(
                                         new SpecReader(state.store())));
             }
             if (write) {
-                checkWriteAccess(store, progress);
+                tryStore(address, spec.name(), progress);
             }
             return takeover;
         } catch (OperatorException problem) {
@@ -635,13 +632,40 @@ public record AdoptionService(
         return ClusterPki.open(state.pki()).signer();
     }
 
-    private static void checkWriteAccess(BackupStore store, ProgressListener progress)
+    private void tryStore(StoreAddress address, String name, ProgressListener progress)
             throws IOException, InterruptedException {
-        store.put(ACCESS_CHECK, ObjectSource.of(new byte[1]), PutCondition.ALWAYS);
-        try {
-            store.delete(ACCESS_CHECK);
-        } catch (OperatorException denied) {
-            progress.warning("retention cannot delete old backups: " + denied.problem());
+        new StoreTrial(repositories.stores(), address, name).run(progress::warning);
+    }
+
+    /// Only warns, because the secondary store never blocks backups.
+    private void trySecondary(ClusterSpec spec, ProgressListener progress)
+            throws IOException, InterruptedException {
+        Optional<StoreAddress> secondary = spec.backup().secondary();
+        if (secondary.isEmpty()) {
+            return;
+        }
+        try (var _ = progress.task("Checking the secondary store")) {
+            tryStore(secondary.get(), spec.name(), progress);
+        } catch (OperatorException failed) {
+            progress.warning(
+                    "copies to the secondary store will fail: %s; %s"
+                            .formatted(failed.problem(), failed.remedy().first().text()));
+        }
+    }
+
+    private void tryChangedStores(
+            ClusterSpec current, ClusterSpec desired, ProgressListener progress)
+            throws IOException, InterruptedException {
+        Optional<StoreAddress> store = desired.backup().store();
+        if (store.isPresent() && !store.equals(current.backup().store())) {
+            try {
+                tryStore(store.get(), desired.name(), progress);
+            } catch (OperatorException failed) {
+                throw failed.withUnchanged("Nothing was changed.");
+            }
+        }
+        if (!desired.backup().secondary().equals(current.backup().secondary())) {
+            trySecondary(desired, progress);
         }
     }
 
@@ -805,8 +829,14 @@ public record AdoptionService(
     }
 
     /// Stores a spec from [#planChange]. A running daemon picks it up.
-    public Outcome change(Cluster cluster, ClusterSpec desired, Duration lockTimeout, Caller caller)
+    public Outcome change(
+            Cluster cluster,
+            ClusterSpec desired,
+            Duration lockTimeout,
+            Caller caller,
+            ProgressListener progress)
             throws IOException, InterruptedException {
+        tryChangedStores(cluster.spec(), desired, progress);
         var command = "cluster apply -c " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);

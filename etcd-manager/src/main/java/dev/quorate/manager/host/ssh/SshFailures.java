@@ -10,8 +10,11 @@ import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// Turns the debug log of a failed `ssh` into an exception. Only a silent machine gives a
 /// [ConnectException].
@@ -43,18 +46,15 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
     /// @param log the standard error of an ssh that exited before the script started
     IOException notStarted(String log) {
         var reason = lastLine(log);
-        if (local) {
-            return failure(
-                    ErrorCode.SSH_SUDO_FAILED,
-                    reason,
-                    Remedy.check("run the same command as root, or allow sudo without a password"));
+        // sudo may print warnings before its reason, and hints after it.
+        for (String line : messages(afterLogin(log))) {
+            Optional<SudoRefusal> refusal = SudoRefusal.in(line);
+            if (refusal.isPresent()) {
+                return sudoFailed(line, refusal.get().advice(user()));
+            }
         }
-        if (log.contains(SshConnection.LOGGED_IN) && reason.contains("sudo")) {
-            return failure(
-                    ErrorCode.SSH_SUDO_FAILED,
-                    reason,
-                    Remedy.check("allow sudo without a password, or log in as root")
-                            .then(Remedy.shell("%s sudo -n true".formatted(login()))));
+        if (local || (log.contains(SshConnection.LOGGED_IN) && reason.contains("sudo"))) {
+            return sudoFailed(reason, "correct the problem that sudo reports");
         }
         if (log.contains("Host key verification failed")) {
             return hostKey(log);
@@ -88,6 +88,29 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
                         : ErrorCode.SSH_FAILED,
                 reason,
                 Remedy.shell("%s true".formatted(login())));
+    }
+
+    private SshException sudoFailed(String reason, String advice) {
+        if (local) {
+            return failure(
+                    ErrorCode.SSH_SUDO_FAILED,
+                    reason,
+                    Remedy.check("run the same command as root, or " + advice));
+        }
+        return failure(
+                ErrorCode.SSH_SUDO_FAILED,
+                reason,
+                Remedy.check(advice + ", or log in as root")
+                        .then(Remedy.shell("%s sudo -n true".formatted(login()))));
+    }
+
+    private String user() {
+        return local ? System.getProperty("user.name", "USER") : target.user().orElse("USER");
+    }
+
+    /// Omits the server's banner, which can say anything.
+    private static Stream<String> afterLogin(String log) {
+        return log.lines().dropWhile(line -> !line.strip().endsWith(SshConnection.LOGGED_IN));
     }
 
     /// @param log the standard error of an ssh that had not started the script at the deadline
@@ -216,17 +239,20 @@ record SshFailures(SshTarget target, boolean local, String host, Remedy trust, P
     }
 
     private static String lastLine(String log) {
-        return log.lines()
-                .map(String::strip)
+        List<String> messages = messages(log.lines());
+        return messages.isEmpty() ? "the connection was closed" : messages.getLast();
+    }
+
+    private static List<String> messages(Stream<String> log) {
+        return log.map(String::strip)
                 .filter(line ->
                         !line.isEmpty()
                                 && !line.matches(
                                         "(debug\\d:|Transferred:|Bytes per second:|Authenticated"
                                                 + " to) .*|"
                                                 + SshConnection.LOGGED_IN))
-                .reduce((_, later) -> later)
                 .map(line ->
                         Text.printable(line.replaceFirst("^ssh: ", "").replaceFirst("\\.$", "")))
-                .orElse("the connection was closed");
+                .toList();
     }
 }

@@ -5,6 +5,7 @@ import static dev.quorate.manager.spec.codec.ValueType.parsed;
 import static dev.quorate.manager.spec.codec.ValueType.text;
 import static dev.quorate.manager.spec.codec.ValueType.unambiguous;
 
+import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.codec.Keys.Decoder;
 import dev.quorate.manager.spec.value.Excerpt;
 import dev.quorate.manager.spec.value.InvalidValueException;
@@ -34,12 +35,14 @@ final class StoreFormat {
             text(
                             unambiguous(StoreAddressParser::region),
                             "use a region name, for example eu-central-1")
-                    .pattern("^[a-z0-9][a-z0-9-]{0,62}$");
+                    .pattern("^[A-Za-z0-9][A-Za-z0-9-]{0,62}$");
     private static final ValueType<Path> CA_FILE =
             text(StoreFormat::caFile, "use the path of a PEM file").pattern("^/");
     private static final ValueType<String> PROFILE =
             parsed(StoreAddressParser::profile, "use a profile of ~/.aws/config")
                     .pattern("^[\\w.@+=,:/-]{1,128}$");
+    private static final ValueType<String> SSE =
+            parsed(StoreAddressParser::sse, "use AES256 or aws:kms").pattern("^(AES256|aws:kms)$");
     private static final ValueType<String> KMS_KEY =
             parsed(StoreAddressParser::kmsKeyId, "use a key's ID, ARN or alias")
                     .pattern("^[\\w.:/-]{1,2048}$");
@@ -101,22 +104,34 @@ final class StoreFormat {
                         .byDefault("false", "Puts the bucket in the URL path, not the host name.");
         var caFile = keys.keyIf("caFile", CA_FILE, Options::caFile).optional("The CAs to trust.");
         var profile = keys.keyIf("profile", PROFILE, Options::profile).optional("The AWS profile.");
+        var sse =
+                keys.keyIf("sse", SSE, Options::sse)
+                        .optional("The server-side encryption to request for new objects.");
         var kmsKey =
                 keys.keyIf("kmsKeyId", KMS_KEY, Options::kmsKeyId)
                         .optional("The KMS key with which the server encrypts new objects.");
         var storageClass =
                 keys.keyIf("storageClass", STORAGE_CLASS, Options::storageClass)
                         .optional("The storage class of new objects.");
-        return in ->
-                new Options(
-                        url.read(in),
-                        region.read(in),
-                        pathStyle.get(in),
-                        caFile.read(in),
-                        profile.read(in),
-                        kmsKey.read(in),
-                        storageClass.read(in),
-                        Optional.empty());
+        return in -> {
+            var options =
+                    new Options(
+                            url.read(in),
+                            region.read(in),
+                            pathStyle.get(in),
+                            caFile.read(in),
+                            profile.read(in),
+                            Optional.empty(),
+                            kmsKey.read(in),
+                            storageClass.read(in),
+                            Optional.empty());
+            try {
+                return options.withSse(sse.read(in));
+            } catch (OperatorException conflict) {
+                sse.refuse(in, conflict.problem(), conflict.remedy().text());
+                return options;
+            }
+        };
     }
 
     private static Path caFile(Scalar value) {

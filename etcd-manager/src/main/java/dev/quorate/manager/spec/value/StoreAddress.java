@@ -33,6 +33,7 @@ public sealed interface StoreAddress {
             }
             s3.caFile().ifPresent(file -> arguments.addAll(List.of("--s3-ca", file.toString())));
             s3.profile().ifPresent(name -> arguments.addAll(List.of("--s3-profile", name)));
+            s3.sse().ifPresent(name -> arguments.addAll(List.of("--s3-sse", name)));
             s3.kmsKeyId().ifPresent(id -> arguments.addAll(List.of("--s3-kms-key-id", id)));
             s3.storageClass()
                     .ifPresent(name -> arguments.addAll(List.of("--s3-storage-class", name)));
@@ -110,6 +111,7 @@ public sealed interface StoreAddress {
                             options.pathStyle,
                             options.caFile,
                             options.profile,
+                            options.sse,
                             options.kmsKeyId,
                             options.storageClass,
                             time));
@@ -127,6 +129,7 @@ public sealed interface StoreAddress {
     /// @param pathStyle true to put the bucket in the URL path instead of the host name
     /// @param caFile a PEM file of CA certificates to trust instead of the JDK's
     /// @param profile the AWS profile, which takes precedence over the `AWS_*` variables
+    /// @param sse the value of `x-amz-server-side-encryption` for new objects
     /// @param kmsKeyId the KMS key with which the server encrypts new objects
     /// @param storageClass the storage class of new objects
     /// @param time see [StoreAddress#time]; never part of a spec
@@ -136,6 +139,7 @@ public sealed interface StoreAddress {
             boolean pathStyle,
             Optional<Path> caFile,
             Optional<String> profile,
+            Optional<String> sse,
             Optional<String> kmsKeyId,
             Optional<String> storageClass,
             Optional<Instant> time) {
@@ -144,6 +148,14 @@ public sealed interface StoreAddress {
 
         private static final Pattern LOOPBACK =
                 Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
+
+        public Options {
+            if (kmsKeyId.isPresent() && sse.equals(Optional.of("AES256"))) {
+                throw ErrorCode.USAGE.error(
+                        "the server-side encryption AES256 cannot use a KMS key",
+                        Remedy.check("use aws:kms, or remove the KMS key"));
+            }
+        }
 
         public Options(
                 Optional<URI> endpoint,
@@ -155,6 +167,7 @@ public sealed interface StoreAddress {
                     region,
                     pathStyle,
                     caFile,
+                    Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
                     Optional.empty(),
@@ -174,8 +187,25 @@ public sealed interface StoreAddress {
                     pathStyle,
                     caFile,
                     profile.map(StoreAddressParser::profile),
+                    sse,
                     kmsKeyId.map(StoreAddressParser::kmsKeyId),
                     storageClass.map(StoreAddressParser::storageClass),
+                    time);
+        }
+
+        /// Validates and sets the server-side encryption of new objects.
+        ///
+        /// @throws OperatorException (bad input) if the value is invalid
+        public Options withSse(Optional<String> algorithm) {
+            return new Options(
+                    endpoint,
+                    region,
+                    pathStyle,
+                    caFile,
+                    profile,
+                    algorithm.map(StoreAddressParser::sse),
+                    kmsKeyId,
+                    storageClass,
                     time);
         }
 

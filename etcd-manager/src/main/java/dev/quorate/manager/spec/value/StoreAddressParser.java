@@ -31,7 +31,7 @@ public final class StoreAddressParser {
     private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
     private static final Pattern IP_LIKE = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
     private static final Pattern PREFIX = Pattern.compile("[A-Za-z0-9._=/-]+");
-    private static final Pattern REGION = Pattern.compile("[a-z0-9][a-z0-9-]{0,62}");
+    private static final Pattern REGION = Pattern.compile("[A-Za-z0-9][A-Za-z0-9-]{0,62}");
     private static final Pattern PERCENT_ENCODED = Pattern.compile("%[0-9A-Fa-f]{2}");
     private static final Pattern METADATA_SERVICE =
             Pattern.compile("169\\.254(\\.\\d{1,3}){2}|\\[fe80:.*|\\[fd00:ec2::254]");
@@ -101,7 +101,7 @@ public final class StoreAddressParser {
         if (!REGION.matcher(region).matches()) {
             throw invalid(
                     "'%s' is not a valid region name".formatted(Text.printable(region)),
-                    "use a lowercase region name, for example eu-central-1");
+                    "use letters, digits and hyphens, for example eu-central-1");
         }
         return region;
     }
@@ -122,6 +122,11 @@ public final class StoreAddressParser {
 
     public static String kmsKeyId(String id) {
         return matching(id, "[\\w.:/-]{1,2048}", "KMS key", "use a key's ID, ARN or alias");
+    }
+
+    public static String sse(String algorithm) {
+        return matching(
+                algorithm, "AES256|aws:kms", "server-side encryption", "use AES256 or aws:kms");
     }
 
     /// Rejects the archive classes, whose objects cannot be read without a restore request.

@@ -30,6 +30,7 @@ class SchemaTest {
                                   pathStyle: true
                                   profile: backups
                                   kmsKeyId: alias/etcd
+                                  sse: aws:kms
                                   storageClass: STANDARD_IA
                                   caFile: /etc/ssl/ca.pem\
                             """)
@@ -159,5 +160,11 @@ class SchemaTest {
     private static Change change(
             String kind, List<String> lines, int at, String instead, boolean applies) {
         return applies ? change(kind, lines, at, instead) : new Change(kind, "");
+    }
+
+    @Test
+    void rejectsKmsKeyWithAes256() {
+        assertThat(new SpecText(COMPLETE.replace("aws:kms", "AES256")).problems().toString())
+                .contains("spec.backup.s3.sse", "cannot use a KMS key");
     }
 }

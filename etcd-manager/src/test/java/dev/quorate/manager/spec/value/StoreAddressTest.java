@@ -162,7 +162,7 @@ class StoreAddressTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", " ", "EU-1", "eu_1", "eu 1"})
+    @ValueSource(strings = {"", " ", "eu/1", "eu_1", "eu 1"})
     void rejectsInvalidRegion(String region) {
         assertThatThrownBy(() -> Options.parse(NOTHING, Optional.of(region), false, NOTHING))
                 .isInstanceOf(OperatorException.class)
@@ -183,5 +183,11 @@ class StoreAddressTest {
         assertThatThrownBy(() -> StoreAddress.parse("file:///srv/backups", options))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining("is a directory, but S3 options were given");
+    }
+
+    @Test
+    void keepsTheCaseOfARegion() {
+        assertThat(Options.parse(NOTHING, Optional.of("GRA"), false, NOTHING).region())
+                .contains("GRA");
     }
 }

@@ -1,0 +1,237 @@
+package dev.quorate.tests.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.OperatorException;
+import dev.quorate.app.adoption.StoreTrial;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.S3Keys;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.FaultyProxy;
+import dev.quorate.tests.fixture.FaultyProxy.Action;
+import dev.quorate.tests.fixture.FaultyProxy.Request;
+import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.S3Server;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/// Takes away each thing that backups and restores need from a store, and checks that an adoption
+/// names it.
+@Timeout(300)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class StoreTrialIT {
+    @RegisterExtension
+    static final Quorate QUORATE =
+            Quorate.forTheClass(Map.of("AWS_ACCESS_KEY_ID", "any", "AWS_SECRET_ACCESS_KEY", "any"));
+
+    private static final FaultyProxy.Behavior DENY = _ -> new Action.Answer(403, "AccessDenied");
+    private static final StoreOpener STORES =
+            (address, settings) ->
+                    Stores.open(address, settings.withKeys(new S3Keys("any", "any")));
+
+    private final S3Server server;
+    private final FaultyProxy proxy;
+    private int testNumber;
+
+    StoreTrialIT(@TempDir Path directory) throws IOException {
+        server = S3Server.startWithoutSignatures(directory);
+        server.createBucket("backups");
+        proxy = FaultyProxy.inFrontOf(server.endpoint());
+    }
+
+    @BeforeEach
+    void useNewPrefix() {
+        testNumber++;
+        proxy.clearRequests();
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        proxy.close();
+        server.close();
+    }
+
+    private StoreAddress address() {
+        return new StoreAddress.S3(
+                "backups",
+                "place-" + testNumber,
+                new StoreAddress.Options(
+                        Optional.of(proxy.endpoint()), Optional.of("GRA"), true, Optional.empty()));
+    }
+
+    private void inject(Predicate<Request> when, FaultyProxy.Behavior how) {
+        proxy.setBehavior(
+                request -> when.test(request) ? how.on(request) : new Action.Forward(request));
+    }
+
+    private static Predicate<Request> is(String pattern) {
+        return request -> request.toString().matches(pattern);
+    }
+
+    private List<String> runTrial() throws Exception {
+        var warnings = new ArrayList<String>();
+        new StoreTrial(STORES, address(), "prod").run(warnings::add);
+        return warnings;
+    }
+
+    private void assertRefused(String... words) {
+        assertThatThrownBy(this::runTrial)
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        failed ->
+                                assertThat(failed.problem())
+                                        .contains(words)
+                                        .doesNotContain("x-amz-server-side-encryption"));
+    }
+
+    private void assertNothingIsLeft() throws IOException {
+        proxy.setBehavior(Action.Forward::new);
+        try (var store = STORES.open(address())) {
+            assertThat(store.list("")).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PUT .*, write an object, s3:PutObject",
+        "GET .*/document.json, read an object, s3:GetObject",
+        "POST .*uploads, write a large object, s3:PutObject",
+        "GET .*continuation-token.*, list objects, s3:ListBucket"
+    })
+    void namesTheDeniedRequest(String request, String action, String permission) throws Exception {
+        inject(is(request), DENY);
+
+        assertRefused(action, permission);
+        assertNothingIsLeft();
+    }
+
+    @Test
+    void refusesAStoreThatCannotReplaceObjects() {
+        inject(is("PUT .*").and(request -> !request.has("If-None-Match")), DENY);
+
+        assertRefused("cannot replace an object");
+    }
+
+    @Test
+    void refusesAStoreThatIgnoresRanges() {
+        proxy.setBehavior(request -> new Action.Forward(request.without("Range")));
+
+        assertRefused("cannot read part of an object", "returned range");
+    }
+
+    @Test
+    void refusesAGatewayThatLimitsRequests() {
+        inject(request -> request.body().length() > 1 << 20, _ -> new Action.Answer(413, ""));
+
+        assertRefused("cannot write a large object", "413");
+    }
+
+    @Test
+    void refusesAStoreWithoutListObjectsV2() {
+        proxy.setBehavior(request ->
+                new Action.Forward(
+                        new Request(
+                                request.method(),
+                                request.target().replace("list-type=2&", ""),
+                                request.headers(),
+                                request.body())));
+
+        assertRefused("cannot list objects", "no continuation token");
+    }
+
+    @Test
+    void warnsWithoutDeletesAndCleansUpOnARerun() throws Exception {
+        inject(is("DELETE .*"), DENY);
+        assertThat(runTrial())
+                .singleElement()
+                .asString()
+                .contains("retention cannot delete", "s3:DeleteObject");
+
+        proxy.setBehavior(Action.Forward::new);
+        assertThat(runTrial()).isEmpty();
+        assertNothingIsLeft();
+    }
+
+    /// As on AWS, the policy applies to PutObject and CreateMultipartUpload.
+    private static Action demandAes256(Request request) {
+        String header = "x-amz-server-side-encryption";
+        if (is("PUT [^?]*|POST .*uploads").test(request)
+                && !request.headers().contains(header + ": AES256")) {
+            return DENY.on(request);
+        }
+        return new Action.Forward(request.without(header));
+    }
+
+    @Test
+    void adoptsAndRestoresInRegionGraOnceTheDemandedHeaderIsSet(@TempDir Path directory)
+            throws Exception {
+        proxy.setBehavior(StoreTrialIT::demandAes256);
+        try (var etcd =
+                ExternalEtcd.start(
+                        "3.6.16", directory.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+            var adopt = new ArrayList<>(List.of("cluster", "adopt", "-c", "prod", "--yes"));
+            adopt.addAll(etcd.adoptFlags());
+            adopt.addAll(address().arguments());
+
+            CommandRun refused = QUORATE.start(adopt.toArray(String[]::new)).await();
+            refused.expectRefusal(11, "use --s3-sse AES256", "Nothing was registered.");
+            assertThat(QUORATE.stateRoot().resolve("clusters/prod")).doesNotExist();
+
+            adopt.addAll(List.of("--s3-sse", "AES256"));
+            CommandRun adopted = QUORATE.succeedInSubprocess(adopt.toArray(String[]::new));
+            assertThat(adopted.out() + adopted.err())
+                    .contains("--s3-region GRA", "--s3-sse AES256");
+            QUORATE.succeedInSubprocess(
+                    "restore",
+                    "run",
+                    "-c",
+                    "prod",
+                    "--latest",
+                    "--to-file",
+                    directory.resolve("prod.db").toString());
+            assertThat(proxy.requests())
+                    .allMatch(request ->
+                            request.headers().toString().contains("/GRA/s3/aws4_request"));
+            assertChangedStoresAreTried(directory);
+        }
+    }
+
+    private static void assertChangedStoresAreTried(Path directory) throws Exception {
+        String spec = Files.readString(QUORATE.stateRoot().resolve("clusters/prod/cluster.yaml"));
+        Path file = directory.resolve("changed.yaml");
+        String[] apply = {"cluster", "apply", "-c", "prod", "-f", file.toString(), "--yes"};
+
+        Files.writeString(file, spec.replaceFirst(" +sse: .*\n", ""));
+        QUORATE.start(apply).await().expectRefusal(11, "use --s3-sse AES256");
+
+        Files.writeString(
+                file,
+                spec.replace(
+                        "  backup:\n",
+                        "  backup:\n    secondary: {store: \"file://%s/absent\"}\n"
+                                .formatted(directory)));
+        assertThat(QUORATE.succeedInSubprocess(apply).err())
+                .contains("copies to the secondary store will fail");
+    }
+}
