@@ -190,7 +190,11 @@ class AdoptedStatusTest {
         down.addAll(List.of(2, 3));
 
         assertThat(next())
-                .containsExactly("quorate dr recover-quorum -c dev", "quorate dr runbook -c dev");
+                .containsExactly(
+                        "start any node that is only off, and check the status again; if the quorum"
+                                + " does not return:",
+                        "quorate dr recover-quorum -c dev",
+                        "quorate dr runbook -c dev");
     }
 
     @ParameterizedTest
@@ -221,7 +225,7 @@ class AdoptedStatusTest {
         addUnstartedLearner();
 
         try (var _ = cluster.state().locks().take(LockManager.Role.OPERATION, "member add", "me")) {
-            assertThat(next()).containsExactly("quorate ops list -c dev");
+            assertThat(next()).containsExactly("quorate ops list");
         }
     }
 

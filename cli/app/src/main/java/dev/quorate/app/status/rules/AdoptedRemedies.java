@@ -199,8 +199,7 @@ record AdoptedRemedies(ClusterFacts facts) {
     /// A running or interrupted operation may have stopped the member or added the learner.
     private Optional<Remedy> operation() {
         if (facts.manager().operation().isPresent()) {
-            return Optional.of(
-                    Subcommand.OPS_LIST.on(facts.name()).comment("an operation is in progress"));
+            return Optional.of(Subcommand.OPS_LIST.run().comment("an operation is in progress"));
         }
         // The daemon makes no diagnosis, and only refers to the status command.
         return facts.diagnosis()
