@@ -25,8 +25,10 @@ Read etcd's log on the failed node:
 ```sh
 @if(owner.installation() == KUBEADM)
 tail -n 50 /var/log/pods/kube-system_etcd-*/etcd/*.log
+@elseif(owner.unit().isEmpty())
+SHOW_LOG  # Quorate does not know what runs etcd. With Compose: docker compose logs --tail 50 SERVICE
 @else
-journalctl -u ${owner.unit()} -n 50
+journalctl -u ${owner.unit().get()} -n 50
 @endif
 ```
 
@@ -38,7 +40,27 @@ To roll back the whole cluster in place, follow the next section with `--to-revi
 
 ## Quorum or all data is lost
 
+@if(owner.rancher())
+If a majority of the members still have their data, start them instead: that loses nothing. Run the commands as root.
+
+### Continue with the data of a surviving server
+
+Try this first after a loss of quorum, because a survivor's data may be newer than the backups. Writes that the survivor had not received are lost. To roll back, or if no current data has survived, restore a backup instead.
+
+@template.rancherStop(owner)
+
+On the survivor with the newest data, make its member the only one:
+
+@template.rancherReset(owner, "")
+
+On each of the other servers, one at a time, quarantine the old data and join. `RUNNING_SERVER` is the address of that survivor:
+
+@template.rancherJoin(owner)
+
+### Restore a backup
+@else
 If a majority of the members still have their data, start them instead: that loses nothing. Otherwise, restore all members from one snapshot file. Run the commands as root.
+@endif
 
 You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}. The commands also work on a machine that has never adopted this cluster.
 @if(!book.savesFiles())
@@ -66,7 +88,19 @@ Write the snapshot file, and copy it to the same path on every etcd node. Its re
 quorate restore run -c ${name} --latest --to-file ${SNAPSHOT}${book.newMachineOptions()}
 ```
 
+@if(owner.rancher() && book.savesFiles())
+If a server is new, or the token was rotated after the restore point, export the saved tokens and configuration. `ESCROW_IDENTITY` is the identity file of an escrow recipient. Delete the exported files after the restore:
+
+```sh
+quorate backup export-files -c ${name} --to-dir /root/saved-files${book.storeOptions()} --trust ${book.fingerprint()} --identity ESCROW_IDENTITY
+```
+@endif
+
 @template.replaceData(owner)
+
+@if(owner.rancher())
+The restored server keeps its old data in `${owner.server().directory().toString()}/db/etcd-old-*`. On the other servers, `db.before-*` also contains the snapshots that ${owner.server().program()} itself has taken.
+@endif
 
 Quorate detects the restore and continues in a new lineage. Once etcd is up, check the cluster. Then delete the snapshot file on every node, because it contains all secrets. So do the old data directories (`*.before-*`); delete them when you no longer need them:
 
@@ -77,7 +111,7 @@ rm ${SNAPSHOT}
 
 @template.localStoreWarning(book)
 
-@if(book.savesFiles())
+@if(book.savesFiles() && !owner.rancher())
 ## Control plane nodes are lost
 
 Install new nodes with the same addresses and hostnames, SSH, a container runtime, the kubelet and the images. If the manager is lost too, recover it first, as shown below. Then accept each new host key, and restore the files and the data. `ESCROW_IDENTITY` is the identity file of an escrow recipient:

@@ -3,7 +3,7 @@
 On the node of member ${member.name()}. Change `DATA` if its `--data-dir` differs:
 
 ```sh
-DATA=${owner.dataDir()}
+${owner.setData(member.name())}
 ${owner.install(member)}
 ```
 

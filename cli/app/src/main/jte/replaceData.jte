@@ -3,32 +3,27 @@
 @param OwnerProcedure owner
 <%-- Each step is one line of text and one code block. No step deletes data. --%>
 @if(owner.rancher())
-!{var product = owner.installation().label();}
-On every server:
+@template.rancherStop(owner)
+
+Skip this step unless a server is new, or the token was rotated after the restore point. Each server then needs the configuration and `${owner.server().tokenFile().toString()}` of that time. On a new machine, first install the same version of ${owner.server().program()} without starting it. If the escrow has the files, `quorate backup export-files` writes them, and `SAVED_TAR` is the server's last version before the restore point. If the reset reports a different token, use the next version:
 
 ```sh
-systemctl stop ${owner.unit()}
+tar -xpf SAVED_TAR -C / --backup=numbered --keep-directory-symlink --no-overwrite-dir --exclude=server/tls --exclude=server/cred && systemctl daemon-reload
 ```
 
-On one server only. On a new machine, add `--token` with the old server token:
+On one server only, restore the file. This runs `${owner.server().program()} server --cluster-reset` with the flags and variables of the unit, but without a `server` URL. If the log reports files that are "newer than datastore", move them elsewhere, and repeat this step:
 
-```sh
-${product} server --cluster-reset --cluster-reset-restore-path=${SNAPSHOT} --etcd-s3=false
-systemctl start ${owner.unit()}
-```
+@template.rancherReset(owner, " --cluster-reset-restore-path=" + SNAPSHOT + " --etcd-s3=false")
 
-On each of the other servers, but not on the restored one:
+On each of the other servers, one at a time, quarantine the old data and join. `RUNNING_SERVER` is the address of the restored server. Without that URL, the cluster's first server would start a new, empty cluster:
 
-```sh
-mv -T /var/lib/rancher/${product}/server/db /var/lib/rancher/${product}/server/db.before-$(date +%s)
-systemctl start ${owner.unit()}
-```
+@template.rancherJoin(owner)
 @elseif(owner.installation() == KUBEADM)
 On every control plane node, copy `${owner.tool()}` out of the running etcd container. Do not run this copy as root. If etcd is not running, copy `${owner.tool()}` from an etcd release of the same minor version to `${owner.copiedTool()}` instead:
 
 ```sh
 for fd in /proc/[0-9]*/fd/*; do
-    if [ "$fd" -ef /var/lib/etcd/member/snap/db ]; then dd iflag=nofollow if="${"$"}{fd%/fd/*}/root/usr/local/bin/${owner.tool()}" of=${owner.copiedTool()}; fi
+    if ${owner.isDatabase()}; then dd iflag=nofollow if="${"$"}{fd%/fd/*}/root/usr/local/bin/${owner.tool()}" of=${owner.copiedTool()}; fi
 done
 ```
 
@@ -57,7 +52,7 @@ until kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /readyz; do slee
 Stop the clients, including any Kubernetes API servers. Then, on every node:
 
 ```sh
-systemctl stop ${owner.unit()}
+${owner.control("stop", "stop")}
 ```
 
 @template.installData(owner)
@@ -65,6 +60,6 @@ systemctl stop ${owner.unit()}
 When all nodes have their data, start etcd on every node, and then the clients:
 
 ```sh
-systemctl start --no-block ${owner.unit()}
+${owner.control("start --no-block", "start")}
 ```
 @endif

@@ -11,10 +11,10 @@ mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/manifests/kube-apiserver.
 find /etc/kubernetes/manifests -name etcd.yaml -exec mv {} /etc/kubernetes/ \;  # if Quorate has already stopped etcd
 while pidof etcd kube-apiserver; do echo "Waiting for the kubelet to stop these processes"; sleep 2; done
 @else
-systemctl disable --now ${owner.unit()}
+${owner.control("disable --now", "stop")}
 @endif
 @if(owner.installation().usesSystemd())
-rm -f /etc/systemd/system/${owner.unit()}.d/zz-quorate-restore.conf && systemctl daemon-reload  # if Quorate has blocked the unit
+rm -f /etc/systemd/system/${owner.unit().orElseThrow()}.service.d/zz-quorate-restore.conf && systemctl daemon-reload  # if Quorate has blocked the unit
 @endif
 @if(owner.installation() == RKE2)
 rke2-killall.sh  # etcd's pod outlives the unit
@@ -25,17 +25,18 @@ rke2-killall.sh  # etcd's pod outlives the unit
 On a healthy server, delete the Node object, which removes the member:
 
 ```sh
-kubectl delete node FAILED_NODE
+@if(owner.server().isK3s())
+k3s kubectl delete node FAILED_NODE
+@else
+${owner.serverPath("bin/kubectl")} --kubeconfig /etc/rancher/rke2/rke2.yaml delete node FAILED_NODE
+@endif
 ```
 
-On the failed node, set `server` to the URL of a healthy server and `token` to the cluster's token, and remove `cluster-init`. Then quarantine the old data, and join again:
+On the failed node, quarantine the old data, and join again. `RUNNING_SERVER` is the address of a healthy server. If `${owner.server().tokenFile().toString()}` is lost, first copy it from that server:
 
-```sh
-DB=/var/lib/rancher/${owner.installation().label()}/server/db
-{ [ ! -e "$DB" ] || mv -T "$DB" "$DB.before-$(date +%s)"; } && systemctl enable --now ${owner.unit()}
-```
+@template.rancherJoin(owner)
 @elseif(owner.installation() == KUBESPRAY)
-Then run Kubespray's `recover-control-plane.yml`, with the failed node in the group `broken_etcd`, and a healthy node first in the group `etcd`.
+Then run Kubespray's `recover-control-plane.yml` with `--become`, with the failed node in the group `broken_etcd`, and a healthy node first in the group `etcd`.
 @else
 On the manager, find the ID of the failed member, and remove it:
 
@@ -69,7 +70,7 @@ quorate etcdctl -c ${name} -- member add MEMBER_NAME --learner --peer-urls=PEER_
 On the failed node, put the printed settings into etcd's configuration, including the initial cluster state `existing`. Then quarantine the old data, and start etcd. Change `DATA` if the `--data-dir` differs, and also move a separate `--wal-dir`:
 
 ```sh
-DATA=${owner.dataDir()}
+${owner.setData("")}
 ${owner.startEmpty()}
 ```
 

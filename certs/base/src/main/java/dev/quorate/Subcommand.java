@@ -8,6 +8,7 @@ public enum Subcommand {
     BACKUP_CHOOSE_BRANCH("backup choose-branch", StoreUse.WRITES),
     BACKUP_COPY("backup copy", StoreUse.NONE),
     BACKUP_EXPORT("backup export", StoreUse.DECRYPTS),
+    BACKUP_EXPORT_FILES("backup export-files", StoreUse.DECRYPTS),
     BACKUP_HOLD("backup hold", StoreUse.WRITES),
     BACKUP_IMPORT("backup import", StoreUse.WRITES),
     BACKUP_LIST("backup list", StoreUse.READS),

@@ -18,6 +18,7 @@ import dev.quorate.cli.backup.BackupChooseBranchCommand;
 import dev.quorate.cli.backup.BackupCommand;
 import dev.quorate.cli.backup.BackupCopyCommand;
 import dev.quorate.cli.backup.BackupExportCommand;
+import dev.quorate.cli.backup.BackupExportFilesCommand;
 import dev.quorate.cli.backup.BackupHoldCommand;
 import dev.quorate.cli.backup.BackupImportCommand;
 import dev.quorate.cli.backup.BackupListCommand;
@@ -301,6 +302,7 @@ final class Commands {
                 new Verb("verify", BackupVerifyCommand::new),
                 new Verb("copy", BackupCopyCommand::new),
                 new Verb("export", BackupExportCommand::new),
+                new Verb("export-files", BackupExportFilesCommand::new),
                 new Verb("import", BackupImportCommand::new),
                 new Verb("prune", BackupPruneCommand::new),
                 new Verb("hold", BackupHoldCommand::new),

@@ -311,7 +311,7 @@ class AdoptionIT {
                         "rke2", "rke2 server --cluster-reset",
                         "kubespray", "--name m1",
                         "debian", "DATA=/var/lib/etcd/default",
-                        "other", "systemctl stop etcd");
+                        "other", "STOP_ETCD");
         try (var etcd = etcd(Transport.PLAIN)) {
             var prod = new AdoptedCluster(quorate, etcd, directory);
             var inPlace = "restore run -c prod --latest --in-place ";

@@ -135,7 +135,7 @@ class OwnerChangesIT {
                                                     "/root/etcd-restore.db",
                                                     directory.resolve("restore.db").toString())
                                             .replace(
-                                                    "DATA=/var/lib/etcd",
+                                                    "DATA=DATA_DIR",
                                                     "DATA=" + etcd.member(1).dataDirectory())
                                             .replace("flock -w 60", "flock -w 1"))
                             .toList();

@@ -3,7 +3,9 @@ package dev.quorate.tests.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.tests.fixture.AgeKeys;
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.FaultyProxy;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.S3Server;
@@ -309,5 +311,77 @@ class S3EnvironmentIT {
                                 .expect(3)
                                 .out())
                 .contains("REVISION");
+    }
+
+    @Test
+    void savedCommandNeedsOnlyTheCredentialsAndTheIdentity(@TempDir Path work) throws Exception {
+        Path identity = work.resolve("identity");
+        AgeKeys.generate(identity);
+        profiles("[profile lost]\nregion = eu-north-1\n");
+        String variables = KEYS + trust + "AWS_PROFILE=lost AWS_ENDPOINT_URL=" + tls.endpoint();
+        String output;
+        try (var etcd =
+                ExternalEtcd.start(
+                        "3.6.16", work.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+            etcd.etcdctl("put", "key", "value");
+            output =
+                    run(
+                                    variables,
+                                    "cluster adopt -c prod --yes --store s3://backups/saved --endpoints %s --recipient %s"
+                                            .formatted(
+                                                    etcd.urls().getFirst(),
+                                                    AgeKeys.recipientOf(identity)))
+                            .expect(0)
+                            .out();
+            profiles("");
+            run(KEYS, "backup now -c prod").expect(0);
+        }
+        assertThat(output)
+                .contains(
+                        "AWS_ACCESS_KEY_ID",
+                        "a copy of " + certificate.pemFile(),
+                        "--s3-region eu-north-1");
+        assertThat(directory.resolve("data/backups/saved/prod/cluster.json"))
+                .content()
+                .contains(tls.endpoint().toString(), "eu-north-1")
+                .doesNotContain("any-secret");
+
+        String saved =
+                output.replaceFirst("(?s).*\n  quorate ", "")
+                        .strip()
+                        .replace(" FILE", " " + identity)
+                        .replace("prod.db", work.resolve("prod.db").toString());
+        run(KEYS + "QUORATE_HOME=" + work.resolve("new"), saved).expect(0);
+
+        assertThat(work.resolve("prod.db")).isNotEmptyFile();
+    }
+
+    @Test
+    void storesTheEnvironmentsEndpointForBothStoresOfASpecFile(@TempDir Path work)
+            throws Exception {
+        try (var etcd =
+                ExternalEtcd.start(
+                        "3.6.16", work.resolve("etcd"), 1, ExternalEtcd.Transport.PLAIN)) {
+            Path file =
+                    Files.writeString(
+                            work.resolve("prod.yaml"),
+                            """
+                            apiVersion: quorate.dev/v1
+                            kind: EtcdCluster
+                            metadata: {name: prod}
+                            spec:
+                              external: {endpoints: ["%s"]}
+                              backup: {store: "s3://backups/first", secondary: {store: "s3://backups/second"}}
+                            """
+                                    .formatted(etcd.urls().getFirst()));
+            run(
+                            KEYS + "AWS_ENDPOINT_URL_S3=" + server.endpoint(),
+                            "cluster create --yes -f " + file)
+                    .expect(0);
+        }
+
+        assertThat(Files.readAllLines(quorate.stateRoot().resolve("clusters/prod/cluster.yaml")))
+                .filteredOn(line -> line.contains(server.endpoint().toString()))
+                .hasSize(2);
     }
 }

@@ -5,10 +5,13 @@ import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.backup.store.fs.DirectoryFiles;
 import dev.quorate.backup.store.fs.DirectoryStore;
 import dev.quorate.backup.store.s3.PastS3Store;
+import dev.quorate.backup.store.s3.S3Environment;
 import dev.quorate.backup.store.s3.S3Store;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
 /// Opens a backup store by its address.
 public final class Stores {
@@ -43,5 +46,33 @@ public final class Stores {
         if (address instanceof StoreAddress.Directory(var path)) {
             DirectoryFiles.createRoot(path);
         }
+    }
+
+    /// Adds the settings that the environment supplies, except credentials. Every address from an
+    /// option or a spec file passes through here, so stored specs and printed commands work on
+    /// other machines.
+    public static StoreAddress complete(StoreAddress address) {
+        return address instanceof StoreAddress.S3 s3
+                ? new S3Environment(s3).completeAddress()
+                : address;
+    }
+
+    /// Names what another machine needs to read a store, besides its [#complete] address.
+    public static List<String> prerequisites(StoreAddress address) {
+        if (!(complete(address) instanceof StoreAddress.S3 s3)) {
+            return List.of();
+        }
+        var needed = new ArrayList<String>();
+        needed.add(
+                s3.options()
+                        .profile()
+                        .map("the credentials of the AWS profile \"%s\""::formatted)
+                        .orElse("credentials such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"));
+        s3.options().caFile().ifPresent(file -> needed.add("a copy of " + file));
+        List<String> unrecorded = new S3Environment(s3).unrecorded();
+        if (!unrecorded.isEmpty()) {
+            needed.add("possibly its own " + String.join(" and ", unrecorded));
+        }
+        return needed;
     }
 }

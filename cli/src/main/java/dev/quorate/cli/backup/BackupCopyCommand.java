@@ -3,6 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.CopyService;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -96,7 +97,8 @@ public final class BackupCopyCommand extends RepositoryCommand {
         if (!options.equals(StoreAddress.Options.NONE) && (to == null || !to.startsWith("s3:"))) {
             throw usageError("--to-profile and --to-s3-* options require --to s3://BUCKET/PREFIX");
         }
-        return Optional.ofNullable(to).map(text -> StoreAddress.parse(text, options));
+        return Optional.ofNullable(to)
+                .map(text -> Stores.complete(StoreAddress.parse(text, options)));
     }
 
     private void print(CopyService.Copied copied) {

@@ -1,5 +1,6 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -136,17 +137,18 @@ public final class StoreOptions {
             return Optional.empty();
         }
         return Optional.of(
-                StoreAddress.parse(
-                        store,
-                        StoreAddress.Options.parse(
-                                        Optional.ofNullable(endpoint),
-                                        Optional.ofNullable(region),
-                                        pathStyle,
-                                        Optional.ofNullable(ca))
-                                .with(
-                                        Optional.ofNullable(profile),
-                                        Optional.ofNullable(kmsKeyId),
-                                        Optional.ofNullable(storageClass))));
+                        StoreAddress.parse(
+                                store,
+                                StoreAddress.Options.parse(
+                                                Optional.ofNullable(endpoint),
+                                                Optional.ofNullable(region),
+                                                pathStyle,
+                                                Optional.ofNullable(ca))
+                                        .with(
+                                                Optional.ofNullable(profile),
+                                                Optional.ofNullable(kmsKeyId),
+                                                Optional.ofNullable(storageClass))))
+                .map(Stores::complete);
     }
 
     /// Returns the given options as command-line arguments.

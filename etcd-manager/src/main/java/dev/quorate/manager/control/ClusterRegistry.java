@@ -435,14 +435,14 @@ public final class ClusterRegistry {
         return adoptedBefore(name).isEmpty() ? Optional.empty() : spec(name);
     }
 
-    /// Returns whether a spec differs from the stored one at most in its hosts and in further
-    /// endpoints for them.
+    /// Returns whether a spec differs from the stored one at most in its layout, in its hosts and
+    /// in further endpoints for them.
     private static boolean onlyAddsNodes(ClusterSpec stored, ClusterSpec spec) {
         var before = stored.external().orElse(null);
         var after = spec.external().orElse(null);
         return before != null
                 && after != null
-                && !after.hosts().isEmpty()
+                && (!after.hosts().isEmpty() || before.withLayout(after.layout()).equals(after))
                 && after.endpoints().containsAll(before.endpoints())
                 && spec.equals(
                         new AdoptedSpec(

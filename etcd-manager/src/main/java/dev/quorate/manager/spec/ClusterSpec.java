@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// The desired state of a cluster, stored in `cluster.yaml`.
@@ -239,6 +240,21 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     default ClusterSpec withEscrow(List<String> added) {
         var all = Stream.concat(backup().escrow().stream(), added.stream()).distinct().toList();
         return withBackup(backup().with(backup().store(), backup().recipients(), all));
+    }
+
+    /// Returns a copy in which the primary and the secondary store are changed.
+    default ClusterSpec withStores(UnaryOperator<StoreAddress> change) {
+        BackupSettings old = backup();
+        return withBackup(
+                new BackupSettings(
+                        old.store().map(change),
+                        old.secondary().map(change),
+                        old.recipients(),
+                        old.escrow(),
+                        old.snapshots(),
+                        old.archive(),
+                        old.retention(),
+                        old.verification()));
     }
 
     default ClusterSpec withStore(StoreAddress wanted) {

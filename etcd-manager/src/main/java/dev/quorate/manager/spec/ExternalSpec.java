@@ -33,13 +33,36 @@ public record ExternalSpec(
         Installation installation,
         List<HostSpec> hosts,
         Optional<StatefulSetSpec> statefulSet,
-        Optional<String> unit) {
+        Optional<String> unit,
+        NodeLayout layout) {
     /// The name of the file, in the cluster's state, with a client certificate and key from a node.
     public static final String COPIED_CLIENT_FILE = "etcd-client.pem";
 
     public ExternalSpec {
         endpoints = List.copyOf(endpoints);
         hosts = List.copyOf(hosts);
+    }
+
+    /// Creates settings that were not discovered.
+    public ExternalSpec(
+            List<URI> endpoints,
+            Optional<Path> caFile,
+            Optional<ClientCertificate> client,
+            Optional<Login> login,
+            Installation installation,
+            List<HostSpec> hosts,
+            Optional<StatefulSetSpec> statefulSet,
+            Optional<String> unit) {
+        this(
+                endpoints,
+                caFile,
+                client,
+                login,
+                installation,
+                hosts,
+                statefulSet,
+                unit,
+                NodeLayout.UNKNOWN);
     }
 
     /// Creates the settings of a cluster that is not a StatefulSet.
@@ -82,12 +105,12 @@ public record ExternalSpec(
 
     public ExternalSpec withHosts(List<HostSpec> wanted) {
         return new ExternalSpec(
-                endpoints, caFile, client, login, installation, wanted, statefulSet, unit);
+                endpoints, caFile, client, login, installation, wanted, statefulSet, unit, layout);
     }
 
     public ExternalSpec withEndpoints(List<URI> wanted) {
         return new ExternalSpec(
-                wanted, caFile, client, login, installation, hosts, statefulSet, unit);
+                wanted, caFile, client, login, installation, hosts, statefulSet, unit, layout);
     }
 
     /// @param service ignored unless systemd runs this installation
@@ -100,14 +123,30 @@ public record ExternalSpec(
                 wanted,
                 hosts,
                 statefulSet,
-                wanted.usesSystemd() ? service : Optional.empty());
+                wanted.usesSystemd() ? service : Optional.empty(),
+                layout);
     }
 
-    /// Takes the installation and the unit from a discovery, unless they are known.
+    public ExternalSpec withLayout(NodeLayout wanted) {
+        return new ExternalSpec(
+                endpoints, caFile, client, login, installation, hosts, statefulSet, unit, wanted);
+    }
+
+    /// Returns the server that runs etcd, if that is k3s or RKE2.
+    public Optional<RancherServer> rancher() {
+        if (installation != Installation.K3S && installation != Installation.RKE2) {
+            return Optional.empty();
+        }
+        return Optional.of(new RancherServer(installation, layout));
+    }
+
+    /// Takes the layout from a discovery, and also the installation and the unit unless they are
+    /// known.
     public ExternalSpec completedBy(ExternalSpec found) {
         return withInstallation(
-                installation == Installation.OTHER ? found.installation : installation,
-                unit.or(found::unit));
+                        installation == Installation.OTHER ? found.installation : installation,
+                        unit.or(found::unit))
+                .withLayout(found.layout);
     }
 
     /// Returns the unit that runs etcd, if systemd runs this installation.
@@ -177,7 +216,8 @@ public record ExternalSpec(
                 installation,
                 hosts,
                 statefulSet,
-                unit);
+                unit,
+                layout);
     }
 
     /// A PEM certificate and its private key.

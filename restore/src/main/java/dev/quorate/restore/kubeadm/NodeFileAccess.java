@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.ssh.ExternalNode;
+import dev.quorate.manager.spec.RancherServer;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,23 +18,35 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Reads and writes the files that a kubeadm node needs besides etcd's data.
+/// Reads and writes the files that a kubeadm node needs besides etcd's data. It also reads those of
+/// a k3s or RKE2 server.
 public record NodeFileAccess(ExternalNode shell) {
     /// A setting or a flag that names another file, as in an admission configuration or a drop-in.
     private static final Pattern REFERENCE =
             Pattern.compile(
                     "(?:\\bpath|[fF]ile|config|certificate|client-key|authority)\"?\\s*[:=]\\s*[\"']?-?(/[\\w./@-]+|[\\w./-]+\\.\\w+)");
 
+    /// A setting of k3s or RKE2 that names an input file, such as `token-file`.
+    private static final Pattern SERVER_REFERENCE =
+            Pattern.compile(
+                    "(?:(?<!log-)file|_FILE|config|conf|registry)[\\s:=\\\\'\"]+(/(?!(?:var/)?(?:run|proc|sys|dev)/)[\\w./@-]+)");
+
     /// Returns the files to save.
     ///
     /// @throws OperatorException if they could not rebuild a node of this cluster
     public NodeFiles collect(Cluster cluster) throws IOException, InterruptedException {
+        Optional<RancherServer> server = cluster.spec().requireExternal().rancher();
+        if (server.isPresent()) {
+            return collectServer(server.get());
+        }
         var files = read();
         var manifests = KubeadmNode.manifests(files);
         if (!manifests.containsKey(MANIFESTS + "/etcd.yaml")
@@ -58,6 +71,46 @@ public record NodeFileAccess(ExternalNode shell) {
             }
         }
         return files;
+    }
+
+    /// The CA keys are in etcd, encrypted with the token. A manager on the server needs the client
+    /// certificate, and a drill needs the keys of Secrets.
+    private NodeFiles collectServer(RancherServer server) throws IOException, InterruptedException {
+        var call =
+                new ArrayList<>(
+                        List.of(
+                                "pack_server_files",
+                                server.unit() + ".service",
+                                server.configFile().toString(),
+                                "/etc/rancher/node/password",
+                                "/etc/rancher/%s/registries.yaml".formatted(server.program())));
+        for (String name :
+                List.of(
+                        "token",
+                        "cred/encryption-config.json",
+                        "tls/etcd/server-ca.crt",
+                        "tls/etcd/client.crt",
+                        "tls/etcd/client.key")) {
+            call.add(server.directory().resolve(name).toString());
+        }
+        NodeFiles standard =
+                unpack(shell.call("read the server's files", call.toArray(String[]::new)));
+        String token = server.tokenFile().toString();
+        if (standard.text(token).orElse("").isBlank()) {
+            throw ErrorCode.CONTROL_PLANE_INVALID.error(
+                    "the server token %s is missing".formatted(token),
+                    ExternalNode.on(shell.host(), "ls -l").with(token));
+        }
+        List<String> named =
+                standard.entries().values().stream()
+                        .flatMap(entry -> SERVER_REFERENCE.matcher(entry.text()).results())
+                        .map(found -> Path.of(found.group(1)).normalize().toString())
+                        .toList();
+        var all = new TreeMap<>(standard.entries());
+        if (!named.isEmpty()) {
+            all.putAll(read(named).entries());
+        }
+        return new NodeFiles(all);
     }
 
     private OperatorException incomplete(String reason) {

@@ -161,13 +161,20 @@ record OwnerCommands(Nodes nodes) {
                                                     .formatted(host.name())));
         }
         if (installation == Installation.KUBESPRAY) {
-            return Remedy.shell(
-                            "ansible-playbook -i INVENTORY cluster.yml"
-                                + " --limit=etcd,kube_control_plane -e ignore_assert_errors=yes -e"
-                                + " etcd_retries=10")
-                    .comment(
-                            "in Kubespray, once the new nodes are in the inventory and have no etcd"
-                                    + " data");
+            String options = " --limit=etcd,kube_control_plane -e ignore_assert_errors=yes";
+            Remedy join =
+                    Remedy.shell(
+                                    "ansible-playbook --become -i INVENTORY cluster.yml"
+                                            + options
+                                            + " -e etcd_retries=10")
+                            .comment(
+                                    "in Kubespray, once the new nodes are in the inventory and have"
+                                            + " no etcd data");
+            return join.then(
+                    Remedy.shell(
+                                    "ansible-playbook --become -i INVENTORY upgrade-cluster.yml"
+                                            + options)
+                            .comment("updates etcd's configuration on all nodes"));
         }
         return left.stream().map(this::addAsLearner).collect(Remedy.inOrder());
     }

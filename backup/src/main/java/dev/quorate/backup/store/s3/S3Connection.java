@@ -72,7 +72,7 @@ final class S3Connection implements AutoCloseable {
         this.failures = new S3Failures(settings, source.origin(), routes, Clock.systemUTC());
     }
 
-    private static ProfileFile profiles() {
+    static ProfileFile profiles() {
         try {
             return ProfileFile.defaultProfileFile();
         } catch (RuntimeException e) {
@@ -224,7 +224,7 @@ final class S3Connection implements AutoCloseable {
                                                 .formatted(settings.regionOrigin()))));
     }
 
-    private static Optional<Region> found(AwsRegionProvider provider) {
+    static Optional<Region> found(AwsRegionProvider provider) {
         try {
             return Optional.ofNullable(provider.getRegion());
         } catch (SdkClientException _) {

@@ -98,6 +98,13 @@ record S3Settings(
 
     private Optional<Setting> find(
             Optional<?> given, String flag, String field, String property, String... names) {
+        if (given.isPresent() && store.specOf().isEmpty()) {
+            // S3Environment may have copied the value into the address.
+            Optional<Setting> source = find(Optional.empty(), flag, field, property, names);
+            if (source.isPresent() && source.get().value().equals(given.get().toString())) {
+                return source;
+            }
+        }
         var found = given.map(value -> new Setting(value.toString(), option(flag, field)));
         var inProfile =
                 property(profile(), property)

@@ -53,6 +53,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -801,7 +802,7 @@ public record AdoptionService(
     }
 
     private static ExternalSpec connection(ExternalSpec spec) {
-        return spec.withHosts(List.of());
+        return spec.withHosts(List.of()).withLayout(NodeLayout.UNKNOWN);
     }
 
     /// Stores a spec from [#planChange]. A running daemon picks it up.

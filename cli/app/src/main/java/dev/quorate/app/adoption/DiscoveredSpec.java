@@ -8,6 +8,7 @@ import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.restore.external.ServerSettings;
 
 import java.io.IOException;
@@ -34,7 +35,21 @@ final class DiscoveredSpec {
         this.hostPath = hostPath;
     }
 
-    EtcdDiscovery.Found derive(Installation installation, Optional<String> unit, String source) {
+    /// Returns etcd's directories, as far as they exist outside a container.
+    NodeLayout layout(Optional<String> supervisor) {
+        Path data =
+                Path.of(
+                        settings.get("data-dir")
+                                .orElse(settings.get("name").orElse("default") + ".etcd"));
+        Optional<Path> wal =
+                settings.get("wal-dir")
+                        .map(Path::of)
+                        .filter(path -> !path.equals(data.resolve("member/wal")));
+        return NodeLayout.of(supervisor, hostPath.apply(data), wal.flatMap(hostPath));
+    }
+
+    EtcdDiscovery.Found derive(
+            Installation installation, Optional<String> unit, NodeLayout layout, String source) {
         var listening = settings.urls("listen-client-urls");
         if (listening.isEmpty()) {
             throw AdoptionErrors.badInput(
@@ -72,7 +87,8 @@ final class DiscoveredSpec {
         }
         return new EtcdDiscovery.Found(
                 new ExternalSpec(List.of(url), ca, client, Optional.empty(), installation)
-                        .withInstallation(installation, unit),
+                        .withInstallation(installation, unit)
+                        .withLayout(layout),
                 source,
                 notes,
                 settings.get("name"),

@@ -8,6 +8,8 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.NodeLayout;
+import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.restore.external.ServerSettings;
 
 import java.io.IOException;
@@ -126,7 +128,8 @@ public final class EtcdDiscovery {
         var certificate = settings.get("cert-file").orElse("");
         var unit = process.unit();
         Installation installation;
-        if (certificate.contains("/rancher/rke2/")) {
+        if (certificate.contains("/rancher/rke2/")
+                || certificate.endsWith("/server/tls/etcd/server-client.crt")) {
             installation = Installation.RKE2;
         } else if (certificate.startsWith("/etc/ssl/etcd/ssl/")) {
             installation = Installation.KUBESPRAY;
@@ -140,8 +143,13 @@ public final class EtcdDiscovery {
         }
         var kind =
                 installation == Installation.OTHER ? "" : " (%s)".formatted(describe(installation));
-        return new DiscoveredSpec(settings, files, process::hostPath)
-                .derive(installation, unit, "etcd process " + process.pid() + kind + where());
+        var discovered = new DiscoveredSpec(settings, files, process::hostPath);
+        NodeLayout layout =
+                installation == Installation.RKE2
+                        ? new RancherDiscovery(files, root, installation).server().layout()
+                        : discovered.layout(process.supervisor());
+        return discovered.derive(
+                installation, unit, layout, "etcd process " + process.pid() + kind + where());
     }
 
     private String where() {
@@ -188,7 +196,8 @@ public final class EtcdDiscovery {
 
     private Found fromKnownLocations(List<String> ignored) {
         for (var installation : List.of(Installation.RKE2, Installation.K3S)) {
-            var server = "var/lib/rancher/%s/server".formatted(installation.label());
+            RancherServer rancher = new RancherDiscovery(files, root, installation).server();
+            String server = rancher.directory().toString().substring(1);
             if (exists(server + "/db/etcd/member")) {
                 var tls = "/" + server + "/tls/etcd/";
                 var settings =
@@ -206,7 +215,11 @@ public final class EtcdDiscovery {
                 } catch (IOException _) {
                     // Only discovery over SSH needs these values, and reports their absence.
                 }
-                return fromFiles(new ServerSettings(values), installation, server);
+                return fromFiles(
+                        new ServerSettings(values),
+                        installation,
+                        server,
+                        Optional.of(rancher.layout()));
             }
             if (exists(server + "/db/state.db")) {
                 throw badInput(
@@ -233,7 +246,8 @@ public final class EtcdDiscovery {
                     return fromFiles(
                             ServerSettings.ofLines(files.read(file)),
                             location.getValue(),
-                            location.getKey());
+                            location.getKey(),
+                            Optional.empty());
                 } catch (IOException e) {
                     throw AdoptionErrors.unreadable("etcd's settings in", file, e);
                 }
@@ -254,19 +268,25 @@ public final class EtcdDiscovery {
                                 .then(USE_FLAGS));
     }
 
-    private Found fromFiles(ServerSettings settings, Installation installation, String location) {
-        return new DiscoveredSpec(
+    /// @param layout empty to take it from etcd's settings
+    private Found fromFiles(
+            ServerSettings settings,
+            Installation installation,
+            String location,
+            Optional<NodeLayout> layout) {
+        var discovered =
+                new DiscoveredSpec(
                         settings,
                         files,
                         path ->
                                 Optional.of(path)
                                         .filter(Path::isAbsolute)
-                                        .map(absolute -> RunningEtcd.below(root, absolute)))
-                .derive(
-                        installation,
-                        Optional.empty(),
-                        "%s (%s)".formatted(root.resolve(location), describe(installation))
-                                + where());
+                                        .map(absolute -> RunningEtcd.below(root, absolute)));
+        return discovered.derive(
+                installation,
+                Optional.empty(),
+                layout.orElseGet(() -> discovered.layout(Optional.empty())),
+                "%s (%s)".formatted(root.resolve(location), describe(installation)) + where());
     }
 
     /// Unlike [Files#exists], does not mistake a closed directory for a missing installation.

@@ -28,6 +28,9 @@ interface MachineFiles {
 
     Path readLink(Path link) throws IOException;
 
+    /// Returns the sorted entries of a directory, or none if it does not exist.
+    List<Path> list(Path directory) throws IOException;
+
     /// @throws AccessDeniedException if a closed directory hides the path
     boolean exists(Path path) throws AccessDeniedException;
 
@@ -47,6 +50,16 @@ interface MachineFiles {
 
     /// The files of this machine, with the permissions of this process.
     final class Local implements MachineFiles {
+        @Override
+        public List<Path> list(Path directory) throws IOException {
+            if (!Files.isDirectory(directory)) {
+                return List.of();
+            }
+            try (var entries = Files.list(directory)) {
+                return entries.sorted().toList();
+            }
+        }
+
         @Override
         public String read(Path file) throws IOException {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);

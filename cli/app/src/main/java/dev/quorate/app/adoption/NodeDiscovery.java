@@ -15,6 +15,8 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.NodeLayout;
+import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.spec.value.HostAddress;
@@ -57,6 +59,14 @@ public final class NodeDiscovery {
             return ssh.map(SshTarget::host).orElse("this machine");
         }
 
+        /// k3s and RKE2 append a random suffix, which changes whenever the member joins.
+        private Optional<String> nodeName() {
+            if (found.spec().rancher().isEmpty()) {
+                return found.member();
+            }
+            return found.member().map(name -> name.replaceFirst("-[0-9a-f]{8}$", ""));
+        }
+
         HostSpec host() {
             var address = Endpoint.of(url()).address().toLowerCase(Locale.ROOT);
             try {
@@ -71,7 +81,7 @@ public final class NodeDiscovery {
                                         + " --endpoints only"));
             }
             var name =
-                    Stream.concat(found.member().stream(), Stream.of(address))
+                    Stream.concat(nodeName().stream(), Stream.of(address))
                             .map(text -> text.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "-"))
                             .filter(DnsLabel::isValid)
                             .findFirst();
@@ -95,7 +105,9 @@ public final class NodeDiscovery {
         if (local) {
             var found = new EtcdDiscovery(Path.of("/")).discover();
             nodes.add(new Node(Optional.empty(), new MachineFiles.Local(), found));
-            if (remote.isEmpty() && !found.spec().restorableOnHosts()) {
+            if (remote.isEmpty()
+                    && !found.spec().restorableOnHosts()
+                    && found.spec().rancher().isEmpty()) {
                 return Optional.of(found);
             }
         }
@@ -189,11 +201,53 @@ public final class NodeDiscovery {
                                 hosts(base.hosts()),
                                 Optional.empty(),
                                 base.unit())
-                        .completedBy(own),
+                        .completedBy(own)
+                        .withLayout(layout()),
                 nodes.stream().map(node -> node.found().source()).collect(Collectors.joining("\n")),
                 nodes.stream().flatMap(node -> node.found().notes().stream()).distinct().toList(),
                 Optional.empty(),
                 Optional.empty());
+    }
+
+    private NodeLayout layout() {
+        if (nodes.getFirst().found().spec().rancher().isPresent()) {
+            return commonServerLayout();
+        }
+        NodeLayout layout = adopted.map(ExternalSpec::layout).orElse(NodeLayout.UNKNOWN);
+        for (Node node : nodes) {
+            layout =
+                    layout.with(
+                            node.found().member().orElse("default"), node.found().spec().layout());
+        }
+        return layout;
+    }
+
+    /// The escrow and the runbook of k3s and RKE2 use the same paths on every server.
+    private NodeLayout commonServerLayout() {
+        Node first = nodes.getFirst();
+        RancherServer expected = first.found().spec().rancher().orElseThrow();
+        for (Node node : nodes) {
+            var server = new RancherServer(expected.installation(), node.found().spec().layout());
+            if (!describe(server).equals(describe(expected))) {
+                throw badInput(
+                        ErrorCode.DISCOVERY_FAILED,
+                        "the servers differ: %s has %s, but %s has %s"
+                                .formatted(
+                                        first.label(),
+                                        describe(expected),
+                                        node.label(),
+                                        describe(server)),
+                        Remedy.check(
+                                "list only servers with the same unit and paths in --ssh; one is"
+                                        + " enough for backups"));
+            }
+        }
+        return expected.layout();
+    }
+
+    private static String describe(RancherServer server) {
+        return "unit %s with %s and %s"
+                .formatted(server.unit(), server.dataDir(), server.configFile());
     }
 
     private boolean isRecorded(Node node) {

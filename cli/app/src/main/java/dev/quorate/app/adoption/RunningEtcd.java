@@ -22,6 +22,7 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
 
     private static final Pattern UNIT =
             Pattern.compile("(?m):(?:/[^/\\n]+\\.slice)+/([\\w@:.-]+\\.service)$");
+    private static final Pattern PARENT = Pattern.compile("(?m)^PPid:\\s+(\\d+)");
     private static final Pattern UID = Pattern.compile("(?m)^Uid:\\s+(\\d+)");
 
     /// Lists the etcd servers, in the order of their pids.
@@ -93,6 +94,26 @@ record RunningEtcd(MachineFiles files, Path root, long pid, List<String> command
                                 variable.matches("SYSTEMD_EXEC_PID=(?!%d$).*".formatted(pid)))) {
             return Optional.empty();
         }
+        return controlGroup();
+    }
+
+    /// Returns the systemd service whose main process has started this process, as k0s does.
+    Optional<String> supervisor() {
+        try {
+            var parent = PARENT.matcher(files.read(proc("status")));
+            if (!parent.find() || parent.group(1).equals("1")) {
+                return Optional.empty();
+            }
+            Optional<String> service =
+                    new RunningEtcd(files, root, Long.parseLong(parent.group(1)), List.of()).unit();
+            return service.equals(controlGroup()) ? service : Optional.empty();
+        } catch (IOException _) {
+            // Backups do not need the unit, and the runbook says that it is unknown.
+            return Optional.empty();
+        }
+    }
+
+    private Optional<String> controlGroup() throws IOException {
         return UNIT.matcher(files.read(proc("cgroup")))
                 .results()
                 .map(found -> found.group(1))

@@ -29,6 +29,15 @@ record SshFiles(SshConnection connection) implements MachineFiles {
     }
 
     @Override
+    public List<Path> list(Path directory) throws IOException {
+        return output("[ ! -d \"$1\" ] || ls -A -- \"$1\"", directory)
+                .lines()
+                .map(directory::resolve)
+                .sorted()
+                .toList();
+    }
+
+    @Override
     public boolean exists(Path path) {
         return run("[ -e \"$1\" ]", path).exitCode() == 0;
     }

@@ -38,7 +38,7 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
     ///   may be unmounted, which must not be mistaken for a new store.
     public static ClusterStore open(
             StoreOpener stores, Cluster cluster, Optional<StoreAddress> given) throws IOException {
-        var address = given.isPresent() ? given.get() : cluster.backupStore();
+        StoreAddress address = select(cluster, given);
         LatestBackup.requireFolder(cluster.state(), address);
         var key = cluster.pki().signer().verifyingKey();
         ManagerState state = cluster.managerState();
@@ -114,5 +114,19 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
             progress.warning("backups of the new cluster may fail: " + failed.problem());
             return false;
         }
+    }
+
+    /// An option can name the configured store with settings that the spec leaves to the
+    /// environment.
+    private static StoreAddress select(Cluster cluster, Optional<StoreAddress> given)
+            throws IOException {
+        if (given.isEmpty()) {
+            return cluster.backupStore();
+        }
+        if (given.get() instanceof StoreAddress.S3
+                && given.get().equals(Stores.complete(cluster.backupStore()))) {
+            return cluster.backupStore();
+        }
+        return given.get();
     }
 }

@@ -1,27 +1,38 @@
 package dev.quorate.app.backup;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.ControlPlaneFiles;
+import dev.quorate.backup.repository.NodeFiles;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.RancherServer;
+import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.kubeadm.NodeFileAccess;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListSet;
 
-/// Saves the control plane files of a kubeadm cluster into its escrow.
+/// Saves the control plane files of a kubeadm, k3s or RKE2 cluster into its escrow, and exports
+/// them.
 public final class ControlPlaneBackup {
     private ControlPlaneBackup() {}
 
@@ -34,36 +45,50 @@ public final class ControlPlaneBackup {
 
     /// Returns whether this manager saves the cluster's files.
     public static boolean enabled(ClusterSpec spec) {
-        return kubeadm(spec) && unprotected(spec).isEmpty();
+        return hasFiles(spec) && unprotected(spec).isEmpty();
     }
 
-    private static boolean kubeadm(ClusterSpec spec) {
-        return spec.external().filter(at -> at.installation() == Installation.KUBEADM).isPresent();
+    private static boolean hasFiles(ClusterSpec spec) {
+        return spec.external()
+                .filter(at -> at.installation() == Installation.KUBEADM || at.rancher().isPresent())
+                .isPresent();
     }
 
-    /// Says what a total loss would cost, if the files of a kubeadm cluster are not saved.
+    /// Says what a total loss would cost, if the files of a control plane are not saved.
     public static Optional<String> unprotected(ClusterSpec spec) {
         var hosts = !spec.accessibleHosts().isEmpty();
-        if (!kubeadm(spec) || (hosts && !spec.backup().escrow().isEmpty())) {
+        if (!hasFiles(spec) || (hosts && !spec.backup().escrow().isEmpty())) {
             return Optional.empty();
         }
-        return Optional.of(
-                "control plane files are not saved, because %s: if all nodes are lost, so are the CAs, every kubeconfig and token, and the keys of encrypted Secrets; use %s --escrow-recipient KEY (from age-keygen)"
+        String cause = hosts ? "there is no escrow" : "the spec lists no hosts";
+        String fix =
+                "use %s --escrow-recipient KEY (from age-keygen)"
                         .formatted(
-                                hosts ? "there is no escrow" : "the spec lists no hosts",
-                                hosts ? "`cluster apply` with" : "`cluster adopt` with --ssh and"));
+                                hosts ? "`cluster apply` with" : "`cluster adopt` with --ssh and");
+        Optional<RancherServer> server = spec.requireExternal().rancher();
+        if (server.isPresent()) {
+            return Optional.of(
+                    "the server token is not saved, because %s: without %s, no backup can be restored on a new machine; %s"
+                            .formatted(cause, server.get().tokenFile(), fix));
+        }
+        return Optional.of(
+                "control plane files are not saved, because %s: if all nodes are lost, so are the CAs, every kubeconfig and token, and the keys of encrypted Secrets; %s"
+                        .formatted(cause, fix));
     }
 
     /// Returns the commands that resolve [#unprotected].
     public static Remedy enable(ClusterSpec spec) {
-        return spec.accessibleHosts().isEmpty()
-                ? Subcommand.CLUSTER_ADOPT
-                        .on(spec.name())
-                        .with("--ssh", "USER@HOST,...", "--escrow-recipient", "AGE_KEY")
-                        .comment(
-                                "on a machine with SSH access to the nodes; AGE_KEY is from"
-                                        + " age-keygen")
-                : EscrowService.enable(spec.name());
+        Remedy escrow =
+                spec.backup().escrow().isEmpty() ? EscrowService.enable(spec.name()) : Remedy.NONE;
+        if (!spec.accessibleHosts().isEmpty()) {
+            return escrow;
+        }
+        // A repeated adoption adds hosts, but refuses any other change.
+        return Subcommand.CLUSTER_ADOPT
+                .on(spec.name())
+                .with("--ssh", "USER@HOST,...")
+                .comment("on a machine with SSH access to the nodes")
+                .then(escrow);
     }
 
     /// Stores the files of each node that has changed. A node that cannot be read, or whose files
@@ -106,6 +131,78 @@ public final class ControlPlaneBackup {
             LastCheck.file(state).write(new LastCheck(clock.instant(), List.copyOf(problems)));
         }
         return List.copyOf(problems);
+    }
+
+    /// One version of a node's files, as a tar file.
+    ///
+    /// @param changed the paths that differ from the node's previous version; empty for its first
+    public record ExportedFiles(String node, Instant savedAt, String file, List<String> changed) {}
+
+    /// @param skipped why versions are missing
+    public record FileExport(List<ExportedFiles> versions, List<String> skipped) {}
+
+    /// Writes every version that the scope's identities decrypt to `NODE-TIME.tar` in a directory.
+    public static FileExport export(BackupScope scope, Path directory) throws IOException {
+        ControlPlaneFiles.Listing listing =
+                scope.repository().controlPlaneFiles().list(scope.requireTrust());
+        requireReadableVersion(scope, listing);
+        var skipped = new ArrayList<String>();
+        if (listing.unread().any()) {
+            skipped.add(listing.unread().text());
+        }
+        Files.createDirectories(directory, DurableFiles.OWNER_DIRECTORY);
+        var exported = new ArrayList<ExportedFiles>();
+        var previous = new HashMap<String, NodeFiles>();
+        for (ControlPlaneFiles.Version version : listing.versions()) {
+            if (!version.opensWith(scope.identities())) {
+                skipped.add(
+                        "the files of node %s from %s are encrypted for %s"
+                                .formatted(
+                                        version.node(),
+                                        Text.time(version.savedAt()),
+                                        String.join(" or ", version.recipients())));
+                continue;
+            }
+            NodeFiles files = version.open(scope.identities());
+            // tar and scp take a name with a colon for a remote file.
+            Path file =
+                    directory.resolve(
+                            "%s-%s.tar"
+                                    .formatted(
+                                            DnsLabel.parse(version.node()).text(),
+                                            version.savedAt().toString().replaceAll("[-:]", "")));
+            DurableFiles.replace(file, files.pack());
+            NodeFiles before = previous.getOrDefault(version.node(), files);
+            List<String> changed =
+                    files.files().stream()
+                            .filter(path -> !before.text(path).equals(files.text(path)))
+                            .toList();
+            exported.add(
+                    new ExportedFiles(version.node(), version.savedAt(), file.toString(), changed));
+            previous.put(version.node(), files);
+        }
+        return new FileExport(exported, skipped);
+    }
+
+    private static void requireReadableVersion(BackupScope scope, ControlPlaneFiles.Listing listing)
+            throws IOException {
+        if (listing.versions().stream()
+                .anyMatch(version -> version.opensWith(scope.identities()))) {
+            return;
+        }
+        if (listing.unread().any()) {
+            throw listing.unread().error("cannot export the control plane files");
+        }
+        if (listing.versions().isEmpty()) {
+            throw ErrorCode.NOT_APPLICABLE.error(
+                    "the store has no control plane files of cluster \"%s\": they are saved only for kubeadm, k3s and RKE2, with hosts and an escrow"
+                            .formatted(scope.name()),
+                    Subcommand.CLUSTER_STATUS
+                            .on(scope.name())
+                            .comment("on the manager; shows what is missing"));
+        }
+        // The error names the recipients.
+        var _ = listing.versions().getLast().open(scope.identities());
     }
 
     private static String problem(String node, Exception failed) {

@@ -87,7 +87,7 @@ public record CopyService(BackupScope scope, InstantSource clock) {
             SnapshotUploader.Gate before,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        if (to.identity().equals(scope.address().identity())) {
+        if (isSameStore(to, scope.address())) {
             throw usage("the source and the target are both " + to);
         }
         var trusted = scope.requireTrust();
@@ -108,8 +108,7 @@ public record CopyService(BackupScope scope, InstantSource clock) {
                                     new RepositoryCopy.Context(
                                             signer,
                                             scope.secondary()
-                                                    .filter(spec ->
-                                                            spec.identity().equals(to.identity()))
+                                                    .filter(spec -> isSameStore(spec, to))
                                                     .isPresent(),
                                             scope.highWatermark(),
                                             rejected,
@@ -176,5 +175,10 @@ public record CopyService(BackupScope scope, InstantSource clock) {
                 "Nothing was copied.",
                 Remedy.check(
                         "name another store with --to file:///DIR or --to s3://BUCKET/PREFIX"));
+    }
+
+    /// A spec from an earlier version may leave the endpoint to the environment.
+    private static boolean isSameStore(StoreAddress first, StoreAddress second) {
+        return Stores.complete(first).identity().equals(Stores.complete(second).identity());
     }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
@@ -26,6 +27,7 @@ public record RecoveryCommand(@JsonValue String command, String advice) {
         return new RecoveryCommand(
                 recover.text(),
                 advice(
+                        cluster,
                         "recovers the manager",
                         " (replace FILE with the age identity file of the escrow)"));
     }
@@ -43,7 +45,8 @@ public record RecoveryCommand(@JsonValue String command, String advice) {
             restore = restore.with("--identity", "FILE");
             hint = " (replace FILE with the age identity file)";
         }
-        return new RecoveryCommand(restore.text(), advice("restores the latest point", hint));
+        return new RecoveryCommand(
+                restore.text(), advice(cluster, "restores the latest point", hint));
     }
 
     /// Returns the lines to show to the operator.
@@ -52,12 +55,14 @@ public record RecoveryCommand(@JsonValue String command, String advice) {
     }
 
     private static Remedy fromStore(Remedy command, Cluster cluster) throws IOException {
-        return command.withAll(cluster.backupStore().arguments())
+        return command.withAll(Stores.complete(cluster.backupStore()).arguments())
                 .with("--trust", cluster.pki().signer().verifyingKey().fingerprint());
     }
 
-    private static String advice(String effect, String hint) {
-        return "Store this command outside this machine. It %s on any machine that can read the store%s:"
-                .formatted(effect, hint);
+    private static String advice(Cluster cluster, String effect, String hint) throws IOException {
+        List<String> needed = Stores.prerequisites(cluster.backupStore());
+        String with = needed.isEmpty() ? "" : ", with " + String.join(", ", needed);
+        return "Store this command outside this machine. It %s on any machine that can read the store%s%s:"
+                .formatted(effect, with, hint);
     }
 }

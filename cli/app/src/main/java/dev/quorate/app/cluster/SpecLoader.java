@@ -10,6 +10,7 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.host.HostsCheck;
 import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.UpgradePath;
@@ -138,7 +139,7 @@ public record SpecLoader(
     private ClusterSpec read(
             Path file, SpecReader reader, List<HostSpec> existingHosts, ProgressListener progress)
             throws IOException, InterruptedException {
-        var spec = reader.read(file).orThrow();
+        var spec = reader.read(file).orThrow().withStores(Stores::complete);
         var problems = new HostsCheck(file).problems(spec.hosts(), existingHosts);
         if (!problems.isEmpty()) {
             throw new SpecResult.Invalid(file.toString(), problems, false).toException();
@@ -153,7 +154,10 @@ public record SpecLoader(
         }
         ManagedSpec managed = spec.requireManaged();
         var flags = installer.flags(managed.version(), progress);
-        return reader.withKnownFlags(new FlagNames(managed.version(), flags)).read(file).orThrow();
+        return reader.withKnownFlags(new FlagNames(managed.version(), flags))
+                .read(file)
+                .orThrow()
+                .withStores(Stores::complete);
     }
 
     private static boolean uploadsUnencrypted(BackupSettings backup) {

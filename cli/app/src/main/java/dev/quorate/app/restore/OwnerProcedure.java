@@ -5,35 +5,61 @@ import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.RancherServer;
 
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Provides the values for the steps that the owner of an external cluster takes to repair it or to
 /// put a snapshot file in place. The steps depend on the software that installed etcd.
 ///
 /// @param members the members as last observed
 /// @param at part of the cluster token, which must be the same on all nodes
-record OwnerProcedure(
-        Installation installation, String unit, List<KnownMembers.Member> members, Instant at) {
+record OwnerProcedure(ExternalSpec spec, List<KnownMembers.Member> members, Instant at) {
     /// The location of the snapshot file on the manager and on each node.
     static final String SNAPSHOT = "/root/etcd-restore.db";
 
     static OwnerProcedure of(ExternalSpec spec, KnownMembers known, Instant at) {
-        String usual;
-        if (spec.installation() == Installation.RKE2) {
-            usual = "rke2-server";
-        } else if (spec.installation() == Installation.K3S) {
-            usual = "k3s";
-        } else {
-            usual = "etcd";
-        }
-        var unit = spec.unit().map(name -> name.replaceFirst("\\.service$", "")).orElse(usual);
-        return new OwnerProcedure(spec.installation(), unit, known.members(), at);
+        return new OwnerProcedure(spec, known.members(), at);
+    }
+
+    Installation installation() {
+        return spec.installation();
+    }
+
+    /// Returns the unit that runs etcd or its supervisor, without `.service`, if it is known.
+    Optional<String> unit() {
+        return spec.rancher()
+                .map(RancherServer::unit)
+                .or(spec::systemdUnit)
+                .or(spec.layout()::supervisor)
+                .map(name -> name.replaceFirst("\\.service$", ""));
+    }
+
+    /// Returns a command for the unit, or a placeholder if no unit is known.
+    ///
+    /// @param verb `start` or `stop`
+    String control(String systemctl, String verb) {
+        return unit().map(name -> "systemctl %s %s".formatted(systemctl, name))
+                .orElse(
+                        "%s_ETCD  # Quorate does not know what runs etcd. With Compose: docker compose %s SERVICE"
+                                .formatted(verb.toUpperCase(Locale.ROOT), verb));
+    }
+
+    RancherServer server() {
+        return spec.rancher().orElseThrow();
+    }
+
+    /// Returns a path in the data directory of k3s or RKE2, quoted for a shell.
+    String serverPath(String relative) {
+        return ShellText.quoted(server().dataDir().resolve(relative).toString());
     }
 
     /// Returns the steps of a restore as a numbered list with indented commands.
@@ -56,14 +82,16 @@ record OwnerProcedure(
 
     /// Returns the files that a restore needs besides the snapshot.
     String alsoNeeded() {
-        return switch (installation) {
+        return switch (installation()) {
             case KUBEADM ->
                     "`/etc/kubernetes/pki`, the kubeadm configuration, and the file named by the"
                             + " API server's `--encryption-provider-config`";
             case KUBESPRAY ->
                     "the Kubespray inventory with its credentials, `/etc/ssl/etcd` and"
                             + " `/etc/kubernetes/ssl`";
-            case K3S, RKE2 -> "`/var/lib/rancher/%s/server/token`".formatted(installation.label());
+            case K3S, RKE2 ->
+                    "the configuration of the servers and `%s`, without which no new machine can use a backup"
+                            .formatted(server().tokenFile());
             case STATEFULSET -> "the manifests or Helm values of the StatefulSet, and its Secrets";
             case DEBIAN, SYSTEMD, OTHER -> "etcd's configuration and certificates";
         };
@@ -71,11 +99,45 @@ record OwnerProcedure(
 
     /// Returns whether etcd is embedded in k3s or RKE2.
     boolean rancher() {
-        return installation == Installation.K3S || installation == Installation.RKE2;
+        return spec.rancher().isPresent();
     }
 
-    String dataDir() {
-        return installation == Installation.DEBIAN ? "/var/lib/etcd/default" : "/var/lib/etcd";
+    /// Returns the discovered data directory of a member, or else the default of its installer.
+    private Optional<String> dataDir(String member) {
+        Optional<String> usual =
+                switch (installation()) {
+                    case DEBIAN -> Optional.of("/var/lib/etcd/default");
+                    case KUBEADM, KUBESPRAY -> Optional.of("/var/lib/etcd");
+                    case K3S, RKE2, SYSTEMD, STATEFULSET, OTHER -> Optional.empty();
+                };
+        return spec.layout()
+                .data()
+                .ofMember(member)
+                .map(Path::toString)
+                .or(() -> usual)
+                .map(ShellText::quoted);
+    }
+
+    /// Returns the condition that `$fd` is the database of a kubeadm member.
+    String isDatabase() {
+        return Stream.concat(Stream.of(""), members.stream().map(KnownMembers.Member::name))
+                .flatMap(member -> dataDir(member).stream())
+                .distinct()
+                .map("[ \"$fd\" -ef %s/member/snap/db ]"::formatted)
+                .collect(Collectors.joining(" || "));
+    }
+
+    /// Returns the lines that set `DATA` for the next command, which does not run with a
+    /// placeholder.
+    ///
+    /// @param member empty for any member
+    String setData(String member) {
+        return dataDir(member)
+                .map("DATA="::concat)
+                .orElse(
+                        "DATA=DATA_DIR  # not discovered: the absolute path of etcd's --data-dir,"
+                                + " or of its volume on the host\n"
+                                + "ls -d \"$DATA\" &&");
     }
 
     List<KnownMembers.Member> started() {
@@ -103,7 +165,7 @@ record OwnerProcedure(
 
     /// Returns the commands that install the snapshot file for a member.
     String install(KnownMembers.Member member) {
-        var copied = installation == Installation.KUBEADM;
+        var copied = installation() == Installation.KUBEADM;
         var tool = new DataProcedure.Tool(copied ? copiedTool() : tool(), copied);
         var flags =
                 List.of(
@@ -113,11 +175,14 @@ record OwnerProcedure(
                                         ShellText.quoted(String.join(",", member.peerUrls()))),
                         "--initial-cluster " + ShellText.quoted(initialCluster()),
                         "--initial-cluster-token restore-" + at.getEpochSecond());
-        return DataProcedure.install(tool, SNAPSHOT, flags, Optional.empty());
+        return DataProcedure.install(
+                tool, SNAPSHOT, flags, spec.layout().wal().ofMember(member.name()));
     }
 
     /// Returns the commands that quarantine a member's data and start its unit.
     String startEmpty() {
-        return DataProcedure.quarantine("systemctl enable --now " + unit);
+        // A comment must not hide the parenthesis that follows the command.
+        return DataProcedure.quarantine(
+                control("enable --now", "start") + (unit().isPresent() ? "" : "\n"));
     }
 }

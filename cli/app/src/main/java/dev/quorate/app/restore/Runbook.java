@@ -3,6 +3,7 @@ package dev.quorate.app.restore;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ControlPlaneBackup;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -84,6 +85,7 @@ record Runbook(RunbookFacts facts) {
         return ShellText.arguments(
                 facts.backups()
                         .store()
+                        .map(Stores::complete)
                         .map(StoreAddress::arguments)
                         .orElse(facts.storeArguments()));
     }
@@ -106,14 +108,13 @@ record Runbook(RunbookFacts facts) {
     String needed() {
         var needed = new ArrayList<String>();
         needed.add("access to `%s`".formatted(store()));
-        if (facts.backups().store().orElse(null) instanceof StoreAddress.S3) {
-            needed.add(
-                    "its credentials in `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY` or in a"
-                            + " profile"
-                            + (Machine.current().container()
-                                    ? ""
-                                    : " (`daemon install` keeps a copy in"
-                                            + " `/etc/quorate/store.env`)"));
+        if (facts.backups().store().orElse(null) instanceof StoreAddress.S3 s3) {
+            String copy =
+                    Machine.current().container()
+                            ? ""
+                            : " (`daemon install` keeps a copy of the variables in"
+                                    + " `/etc/quorate/store.env`)";
+            needed.add(String.join(", ", Stores.prerequisites(s3)) + copy);
         }
         if (facts.encrypted()) {
             needed.add("the age identity of a recipient in `FILE`");

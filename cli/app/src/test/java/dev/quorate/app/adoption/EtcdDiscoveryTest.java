@@ -9,6 +9,8 @@ import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.NodeLayout;
+import dev.quorate.manager.spec.RancherServer;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -163,6 +165,54 @@ class EtcdDiscoveryTest {
                 "client.crt",
                 "client.key");
         assertThat(discover().source()).isEqualTo("etcd process 900 (RKE2)");
+    }
+
+    @Test
+    void readsTheSettingsOfK3sInTheirOrderOfPrecedence() throws Exception {
+        for (String name : List.of("variable", "config", "drop-in", "a flag")) {
+            write("/" + name + "/server/db/etcd/member/snap/db", "");
+        }
+        write("/etc/systemd/system/k3s-agent.service", "ExecStart=/bin/k3s agent");
+        write(
+                "/etc/systemd/system/k3s-a.service",
+                "EnvironmentFile=-/etc/default/%N\n"
+                        + "ExecStart=/bin/k3s \\\n"
+                        + " server \\\n"
+                        + " '-c' '/k.yaml' \\\n\n");
+        write("/etc/default/k3s-a", "K3S_DATA_DIR='/variable'");
+        assertThat(discover().spec().layout().data().entries()).containsExactly("/variable");
+        write("/k.yaml", "data-dir: /config\nhttps-listen-port: 7443");
+        assertThat(discover().spec().layout().data().entries()).containsExactly("/config");
+        write("/k.yaml.d/a.yaml", "\"data-dir\": /drop-in");
+        assertThat(discover().spec().layout().data().entries()).containsExactly("/drop-in");
+        write(
+                "/etc/systemd/system/k3s-a.service.d/a.conf",
+                "ExecStart=\nExecStart=/bin/k3s server --config=/k.yaml -d '/a flag'");
+
+        RancherServer server = discover().spec().rancher().orElseThrow();
+        assertThat(server.tokenFile()).hasToString("/a flag/server/token");
+        assertThat(server.unit()).isEqualTo("k3s-a");
+        assertThat(server.joinPort()).isEqualTo(7443);
+    }
+
+    @Test
+    void recordsTheSupervisorAndTheDataDirectoryOfK0s() throws Exception {
+        write("/var/lib/k0s/etcd/member/snap/db", "");
+        process(80, "SYSTEMD_EXEC_PID=80", "k0s controller");
+        process(81, "", "/var/lib/k0s/bin/etcd --data-dir=/var/lib/k0s/etcd");
+        write("/proc/80/status", "Name:\tk0s\nPPid:\t1\nUid:\t0\n");
+        write("/proc/81/status", "Name:\tetcd\nPPid:\t80\nUid:\t0\n");
+        write("/proc/80/cgroup", "0::/system.slice/k0scontroller.service\n");
+        write("/proc/81/cgroup", "0::/system.slice/k0scontroller.service\n");
+        assertThat(discover().spec().layout())
+                .isEqualTo(
+                        NodeLayout.of(
+                                Optional.of("k0scontroller.service"),
+                                Optional.of(file("/var/lib/k0s/etcd")),
+                                Optional.empty()));
+
+        write("/proc/81/cgroup", "0::/system.slice/docker-1.scope\n");
+        assertThat(discover().spec().layout().supervisor()).isEmpty();
     }
 
     @Test

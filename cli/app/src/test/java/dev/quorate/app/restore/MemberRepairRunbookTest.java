@@ -7,6 +7,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 
@@ -35,7 +36,8 @@ class MemberRepairRunbookTest {
                     case STATEFULSET -> "InvalidImageName";
                     case K3S -> "systemctl disable --now k3s";
                     case RKE2 -> "systemctl disable --now rke2-server\nrke2-killall.sh";
-                    case KUBESPRAY, DEBIAN, SYSTEMD, OTHER -> "systemctl disable --now etcd";
+                    case KUBESPRAY, DEBIAN, SYSTEMD -> "systemctl disable --now etcd";
+                    case OTHER -> "STOP_ETCD";
                 };
         var removal =
                 switch (installation) {
@@ -67,7 +69,48 @@ class MemberRepairRunbookTest {
         assertThat(data).isEmptyDirectory();
     }
 
+    @Test
+    void usesTheDiscoveredUnitAndTheDirectoriesOfEachMember() {
+        NodeLayout layout =
+                NodeLayout.of(
+                                Optional.of("k0scontroller.service"),
+                                Optional.of(Path.of("/var/lib/k0s/etcd")),
+                                Optional.empty())
+                        .with(
+                                "m2",
+                                NodeLayout.of(
+                                        Optional.empty(),
+                                        Optional.of(Path.of("/fast disk")),
+                                        Optional.empty()));
+
+        assertThat(runbook(Installation.OTHER, layout))
+                .contains(
+                        "systemctl stop k0scontroller",
+                        "journalctl -u k0scontroller",
+                        "DATA=/var/lib/k0s/etcd\n")
+                .doesNotContain("/var/lib/etcd");
+        assertThat(layout.data().ofMember("m2")).contains(Path.of("/fast disk"));
+        assertThat(layout.data().ofMember("m3")).contains(Path.of("/var/lib/k0s/etcd"));
+    }
+
+    @Test
+    void inventsNoUnitOrDirectory() {
+        assertThat(runbook(Installation.OTHER))
+                .contains("DATA=DATA_DIR")
+                .doesNotContain("systemctl", "journalctl", "/var/lib/etcd");
+    }
+
+    @Test
+    void unblocksTheUnitUnderItsFullName() {
+        assertThat(runbook(Installation.DEBIAN))
+                .contains("/etcd.service.d/zz-quorate-restore.conf");
+    }
+
     private static String runbook(Installation installation) {
+        return runbook(installation, NodeLayout.UNKNOWN);
+    }
+
+    private static String runbook(Installation installation, NodeLayout layout) {
         var statefulSet = Optional.<StatefulSetSpec>empty();
         if (installation == Installation.STATEFULSET) {
             statefulSet =
@@ -91,7 +134,8 @@ class MemberRepairRunbookTest {
                         installation,
                         List.of(),
                         statefulSet,
-                        Optional.empty());
+                        Optional.empty(),
+                        layout);
         var noBackups =
                 new RunbookFacts.Backups(
                         Optional.empty(),

@@ -6,6 +6,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.codec.Keys.Decoder;
 import dev.quorate.manager.spec.value.Excerpt;
@@ -49,6 +50,16 @@ final class ExternalFormat {
                     "the full name of a service, such as etcd.service");
     private static final ValueType<String> WORD = matching("[!-~]+", "text without spaces");
 
+    private static final ValueType<List<String>> DIRECTORIES =
+            ValueType.list(
+                    value ->
+                            ValueType.require(
+                                    value.text().matches(NodeLayout.Directories.ENTRY),
+                                    value,
+                                    "is not PATH or MEMBER=PATH"),
+                    "list absolute paths, for example [/var/lib/etcd, m2=/srv/etcd]",
+                    "type: string, pattern: '^" + NodeLayout.Directories.ENTRY + "$'");
+
     private ExternalFormat() {}
 
     static Decoder<ExternalSpec> declare(Keys<ExternalSpec> keys) {
@@ -73,6 +84,11 @@ final class ExternalFormat {
         var unit =
                 systemd.keyIf("unit", UNIT, ExternalSpec::unit)
                         .optional("The unit on every host. Default: etcd.service.");
+        var layout =
+                layout(
+                        keys.mapping(
+                                "layout",
+                                "What discovery has found on the nodes, for printed procedures."));
         return in -> {
             var urls = endpoints.read(in).orElse(List.of());
             var schemes = urls.stream().map(URI::getScheme).distinct().toList();
@@ -112,8 +128,40 @@ final class ExternalFormat {
                     kind,
                     List.of(),
                     statefulSet.get(in),
-                    unit.read(in));
+                    unit.read(in),
+                    layout.get(in));
         };
+    }
+
+    private static Decoder<NodeLayout> layout(Keys<ExternalSpec> keys) {
+        var supervisor =
+                keys.keyIf("supervisor", UNIT, spec -> spec.layout().supervisor())
+                        .optional("The unit of the program that runs etcd, such as k3s or k0s.");
+        var data =
+                keys.keyIf("dataDirs", DIRECTORIES, spec -> entries(spec.layout().data()))
+                        .optional(
+                                "The --data-dir of etcd, k3s or RKE2, and MEMBER=PATH for"
+                                        + " exceptions.");
+        var wal =
+                keys.keyIf("walDirs", DIRECTORIES, spec -> entries(spec.layout().wal()))
+                        .optional("etcd's --wal-dir, and MEMBER=PATH for exceptions.");
+        var config =
+                keys.keyIf("configFile", FILE, spec -> spec.layout().configFile())
+                        .optional("The --config of k3s or RKE2.");
+        var port =
+                keys.keyIf("joinPort", ValueType.PORT, spec -> spec.layout().joinPort())
+                        .optional("The port at which the servers of k3s or RKE2 join.");
+        return in ->
+                new NodeLayout(
+                        supervisor.read(in),
+                        new NodeLayout.Directories(data.read(in).orElse(List.of())),
+                        new NodeLayout.Directories(wal.read(in).orElse(List.of())),
+                        config.read(in),
+                        port.read(in));
+    }
+
+    private static Optional<List<String>> entries(NodeLayout.Directories directories) {
+        return Optional.of(directories.entries()).filter(entries -> !entries.isEmpty());
     }
 
     private static Decoder<Optional<StatefulSetSpec>> statefulSet(Keys<StatefulSetSpec> keys) {

@@ -179,6 +179,13 @@ public sealed interface StoreAddress {
                     time);
         }
 
+        /// Replaces the settings that locate the server.
+        public Options withServer(
+                Optional<URI> endpoint, Optional<String> region, Optional<Path> caFile) {
+            return new Options(
+                    endpoint, region, pathStyle, caFile, profile, kmsKeyId, storageClass, time);
+        }
+
         /// Returns true if traffic to the store leaves this machine without TLS.
         public boolean isRemotePlaintext() {
             return endpoint.filter(uri -> "http".equals(uri.getScheme()))

@@ -171,6 +171,16 @@ pack_standard_files() {
         $(systemctl show -p DropInPaths --value kubelet.service | tr ' ' '\n' | grep -v '^/run/' | grep -F /kubelet.service.d/)
 }
 
+# pack_server_files UNIT CONFIG PATH... Packs the unit and the configuration of k3s or RKE2, and further paths.
+pack_server_files() {
+    service=$1 config=$2
+    shift 2
+    # shellcheck disable=SC2046 # One argument per file.
+    pack_files "$@" "$config" "$config.d"/*.yaml "$config.d"/*.yml \
+        $(systemctl show -p FragmentPath,DropInPaths,EnvironmentFiles --value "$service" | tr ' ' '\n' | grep '^/' |
+            grep -v -e '^/run/' -e /service.d/ -e /zz-quorate-)
+}
+
 unpacked=/run/quorate-files
 
 # keep_copy FILE QUARANTINE. With -a, cp opens no link.

@@ -1,11 +1,14 @@
 package dev.quorate.app.status.rules;
 
 import dev.quorate.Remedy;
+import dev.quorate.ShellText;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.RancherServer;
 
+import java.util.ArrayList;
 import java.util.Optional;
 
 /// Chooses the commands with which the owner of an adopted cluster renews a certificate. etcd reads
@@ -42,8 +45,7 @@ public record OwnerRenewal(String cluster, ExternalSpec access) {
                                             "ansible-playbook -b -i INVENTORY cluster.yml -e"
                                                     + " '{\"force_etcd_cert_refresh\": true}'")
                                     .comment("in Kubespray"));
-            case K3S -> Optional.of(rancher("k3s", "k3s", node));
-            case RKE2 -> Optional.of(rancher("rke2", "rke2-server", node));
+            case K3S, RKE2 -> access.rancher().map(server -> rancher(server, node));
             case DEBIAN, SYSTEMD, STATEFULSET, OTHER -> Optional.empty();
         };
     }
@@ -67,10 +69,18 @@ public record OwnerRenewal(String cluster, ExternalSpec access) {
         return Remedy.shell("sudo kubeadm certs renew " + certificate);
     }
 
-    private static Remedy rancher(String program, String unit, String node) {
-        return Remedy.shell(
-                        "sudo sh -c 'systemctl stop %s && %s certificate rotate --service etcd; systemctl start %s'"
-                                .formatted(unit, program, unit))
+    private static Remedy rancher(RancherServer server, String node) {
+        var flags = new ArrayList<String>();
+        server.layout().data().usual().ifPresent(path -> flags.add("--data-dir=" + path));
+        server.layout().configFile().ifPresent(path -> flags.add("--config=" + path));
+        String script =
+                "systemctl stop %s && %s certificate rotate --service etcd%s; systemctl start %s"
+                        .formatted(
+                                server.unit(),
+                                server.program(),
+                                ShellText.arguments(flags),
+                                server.unit());
+        return Remedy.shell("sudo sh -c " + ShellText.quoted(script))
                 .comment(node + ", while the other members are healthy");
     }
 }

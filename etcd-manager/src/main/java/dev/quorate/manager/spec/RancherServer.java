@@ -1,0 +1,43 @@
+package dev.quorate.manager.spec;
+
+import java.nio.file.Path;
+
+/// The unit and the files of a k3s or RKE2 server: as discovered, or else the product's defaults.
+public record RancherServer(ExternalSpec.Installation installation, NodeLayout layout) {
+    public boolean isK3s() {
+        return installation == ExternalSpec.Installation.K3S;
+    }
+
+    public String program() {
+        return installation.label();
+    }
+
+    /// Returns the name of the unit without `.service`.
+    public String unit() {
+        return layout.supervisor()
+                .map(name -> name.replaceFirst("\\.service$", ""))
+                .orElse(isK3s() ? "k3s" : "rke2-server");
+    }
+
+    public Path dataDir() {
+        return layout.data().usual().orElse(Path.of("/var/lib/rancher", program()));
+    }
+
+    /// Returns the directory with `db`, `tls`, `cred` and `token`.
+    public Path directory() {
+        return dataDir().resolve("server");
+    }
+
+    /// Returns the file with the token that encrypts the CA keys in etcd.
+    public Path tokenFile() {
+        return directory().resolve("token");
+    }
+
+    public Path configFile() {
+        return layout.configFile().orElse(Path.of("/etc/rancher", program(), "config.yaml"));
+    }
+
+    public int joinPort() {
+        return layout.joinPort().orElse(isK3s() ? 6443 : 9345);
+    }
+}
