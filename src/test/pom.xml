@@ -143,6 +143,7 @@
                         <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
                         <!-- A preparation in the background would outlive its test. -->
                         <QUORATE_STARTUP_CACHE>off</QUORATE_STARTUP_CACHE>
+                        <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
                     </environmentVariables>
                     <systemPropertyVariables>
                         <quorate.root>${repository.root}</quorate.root>

@@ -149,7 +149,10 @@ final class ExternalFormat {
                 keys.keyIf("configFile", FILE, spec -> spec.layout().configFile())
                         .optional("The --config of k3s or RKE2.");
         var port =
-                keys.keyIf("joinPort", ValueType.PORT, spec -> spec.layout().joinPort())
+                keys.keyIf(
+                                "joinPort",
+                                ValueType.PORT.example("6443"),
+                                spec -> spec.layout().joinPort())
                         .optional("The port at which the servers of k3s or RKE2 join.");
         return in ->
                 new NodeLayout(
