@@ -1,5 +1,6 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
@@ -153,7 +154,7 @@ public final class StoreOptions {
                                         Optional.ofNullable(profile),
                                         Optional.ofNullable(kmsKeyId),
                                         Optional.ofNullable(storageClass))
-                                .withSse(Optional.ofNullable(sse))));
+                                .withSse(Optional.ofNullable(sse)))).map(Stores::complete);
     }
 
     /// Returns the given options as command-line arguments.
