@@ -143,18 +143,19 @@ public final class StoreOptions {
             return Optional.empty();
         }
         return Optional.of(
-                StoreAddress.parse(
-                        store,
-                        StoreAddress.Options.parse(
-                                        Optional.ofNullable(endpoint),
-                                        Optional.ofNullable(region),
-                                        pathStyle,
-                                        Optional.ofNullable(ca))
-                                .with(
-                                        Optional.ofNullable(profile),
-                                        Optional.ofNullable(kmsKeyId),
-                                        Optional.ofNullable(storageClass))
-                                .withSse(Optional.ofNullable(sse)))).map(Stores::complete);
+                        StoreAddress.parse(
+                                store,
+                                StoreAddress.Options.parse(
+                                                Optional.ofNullable(endpoint),
+                                                Optional.ofNullable(region),
+                                                pathStyle,
+                                                Optional.ofNullable(ca))
+                                        .with(
+                                                Optional.ofNullable(profile),
+                                                Optional.ofNullable(kmsKeyId),
+                                                Optional.ofNullable(storageClass))
+                                        .withSse(Optional.ofNullable(sse))))
+                .map(Stores::complete);
     }
 
     /// Returns the given options as command-line arguments.

@@ -207,15 +207,24 @@ public sealed interface StoreAddress {
                     kmsKeyId,
                     storageClass,
                     time);
-}
+        }
 
         /// Replaces the settings that locate the server.
         public Options withServer(
                 Optional<URI> endpoint, Optional<String> region, Optional<Path> caFile) {
             return new Options(
-                    endpoint, region, pathStyle, caFile, profile, sse, kmsKeyId, storageClass, time); }
+                    endpoint,
+                    region,
+                    pathStyle,
+                    caFile,
+                    profile,
+                    sse,
+                    kmsKeyId,
+                    storageClass,
+                    time);
+        }
 
-/// Returns true if traffic to the store leaves this machine without TLS.
+        /// Returns true if traffic to the store leaves this machine without TLS.
         public boolean isRemotePlaintext() {
             return endpoint.filter(uri -> "http".equals(uri.getScheme()))
                     .filter(uri -> !LOOPBACK.matcher(uri.getHost()).matches())
