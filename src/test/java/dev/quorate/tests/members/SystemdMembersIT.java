@@ -188,6 +188,7 @@ class SystemdMembersIT {
         // As on kubeadm's first node, the settings name no other member.
         node(1).succeed("sed -i 's/^\\(initial-cluster: [^,]*\\).*/\\1/' /etc/main.yaml");
         prod.killAfter("Removed h1", "member replace h1 --yes");
+        assertThat(prod.run("cluster status").out()).contains("2/2 healthy");
         etcd.wipe(node(2));
 
         assertThat(prod.run("dr recover-quorum --confirm prod").expect(0).err())
