@@ -75,7 +75,7 @@ class SeaweedStoreIT implements StoreContract {
         var warnings = new ArrayList<String>();
 
         new StoreTrial((address, _) -> Stores.open(address, settings()), address(), "prod")
-                .run(warnings::add);
+                .run(new WarningCollector(warnings));
 
         assertThat(warnings).isEmpty();
     }

@@ -91,7 +91,7 @@ class StoreTrialIT {
 
     private List<String> runTrial() throws Exception {
         var warnings = new ArrayList<String>();
-        new StoreTrial(STORES, address(), "prod").run(warnings::add);
+        new StoreTrial(STORES, address(), "prod").run(new WarningCollector(warnings));
         return warnings;
     }
 

@@ -210,7 +210,7 @@ class VersionedBucketIT {
                         (at, settings) -> Stores.open(at, settings.withKeys(MinioServer.ROOT)),
                         address,
                         "dev")
-                .run(warnings::add);
+                .run(new WarningCollector(warnings));
 
         assertThat(warnings).isEmpty();
         assertThat(
@@ -249,7 +249,7 @@ class VersionedBucketIT {
                             (at, settings) -> Stores.open(at, settings.withKeys(MinioServer.ROOT)),
                             StoreAddress.parse("s3://bucket", options),
                             "dev")
-                    .run(warnings::add);
+                    .run(new WarningCollector(warnings));
         }
 
         assertThat(warnings)

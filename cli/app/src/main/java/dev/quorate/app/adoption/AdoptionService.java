@@ -635,7 +635,7 @@ public record AdoptionService(
 
     private void tryStore(StoreAddress address, String name, ProgressListener progress)
             throws IOException, InterruptedException {
-        new StoreTrial(repositories.stores(), address, name).run(progress::warning);
+        new StoreTrial(repositories.stores(), address, name).run(progress);
     }
 
     /// Only warns, because the secondary store never blocks backups.

@@ -1,6 +1,7 @@
 package dev.quorate.app.adoption;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.format.StoredInput;
@@ -29,7 +30,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -62,9 +62,9 @@ public final class StoreTrial {
         this.snapshot = new ObjectKey(folder + "snapshot/data.zst");
     }
 
-    /// @param warnings receives the failures that prevent neither a backup nor an ordinary restore
+    /// @param notices is warned of failures that prevent neither a backup nor an ordinary restore
     /// @throws OperatorException if the store cannot be used
-    public void run(Consumer<String> warnings) throws IOException, InterruptedException {
+    public void run(NoticeListener notices) throws IOException, InterruptedException {
         byte[] data =
                 content(
                         address instanceof StoreAddress.S3
@@ -94,16 +94,16 @@ public final class StoreTrial {
                                                 (long) data.length)));
             } catch (OperatorException failed) {
                 if (failed.code() != ErrorCode.STORE_UNREACHABLE) {
-                    deleteWritten(store, warnings);
+                    deleteWritten(store, notices);
                 }
                 throw failed;
             }
             try {
                 step("read an earlier version", () -> readVersion(store, second));
             } catch (OperatorException failed) {
-                warnings.accept("--store-time will not work: " + failed.problem());
+                notices.warning("--store-time will not work: " + failed.problem());
             }
-            deleteWritten(store, warnings);
+            deleteWritten(store, notices);
         }
     }
 
@@ -231,13 +231,13 @@ public final class StoreTrial {
         }
     }
 
-    private void deleteWritten(BackupStore store, Consumer<String> warnings) throws IOException {
+    private void deleteWritten(BackupStore store, NoticeListener notices) throws IOException {
         try {
             for (ObjectKey key : written) {
                 store.delete(key);
             }
         } catch (OperatorException denied) {
-            warnings.accept("retention cannot delete old backups: " + denied.problem());
+            notices.warning("retention cannot delete old backups: " + denied.problem());
         }
     }
 
