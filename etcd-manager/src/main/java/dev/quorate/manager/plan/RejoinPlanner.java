@@ -214,6 +214,6 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         return context.guard()
                 .check(
                         new PlanStep.CompareData(id, name, reference.id(), reference.label()),
-                        "both must report the same HashKV");
+                        "both must report the same HashKV; hashing pauses a member's clients");
     }
 }
