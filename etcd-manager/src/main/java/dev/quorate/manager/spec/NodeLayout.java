@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Where discovery has found etcd on the nodes of an adopted cluster. Printed procedures use it,
-/// because the nodes may be lost by then. An automated restore reads the nodes again.
+/// The discovered paths and settings of etcd on adopted nodes. Printed procedures use them, because
+/// the nodes may be lost by then. An automated restore reads the nodes again.
 ///
 /// @param supervisor the systemd unit of the program that runs etcd, such as k3s or k0s
 /// @param data etcd's `--data-dir`, or that of k3s or RKE2
