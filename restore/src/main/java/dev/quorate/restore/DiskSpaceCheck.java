@@ -23,7 +23,12 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
 
     /// Returns the space needed for the rebuilt snapshot and the data directories of the members.
     public static long bytesFor(long bytes, int members) {
-        return bytes + members * (bytes + EtcdutlRestore.WAL_BYTES);
+        return bytes + members * memberBytes(bytes);
+    }
+
+    /// Returns the size of the data directory that is created from a snapshot of this size.
+    public static long memberBytes(long bytes) {
+        return bytes + EtcdutlRestore.WAL_BYTES;
     }
 
     private record Part(Path place, long bytes) {}
@@ -32,7 +37,7 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
     void requireSpace() throws IOException {
         var parts = new ArrayList<Part>();
         parts.add(new Part(file, bytes));
-        members.forEach(member -> parts.add(new Part(member, bytes + EtcdutlRestore.WAL_BYTES)));
+        members.forEach(member -> parts.add(new Part(member, memberBytes(bytes))));
         require(parts);
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.restore;
 
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.rebuild.RebuildOptions;
@@ -19,6 +20,24 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
     /// Returns the etcd version that the restored data is built for.
     public EtcdVersion version() {
         return options.version();
+    }
+
+    /// Returns this plan for members that run a version. An in-place restore may have to work while
+    /// the cluster is down, so it takes the backup's version if the members cannot read the backup.
+    public RestorePlan inPlaceOf(EtcdVersion running) {
+        EtcdVersion backup = backupVersion(point);
+        EtcdVersion version = running.canStartOnDataFrom(backup) ? running : backup.runnable();
+        return new RestorePlan(
+                point, new RebuildOptions(options.bump(), options.historyKept(), version));
+    }
+
+    /// Returns the etcd version that wrote the backup of a point.
+    public static EtcdVersion backupVersion(RestorePoint point) {
+        String reported = point.chain().base().manifest().etcdVersion();
+        if (point.lineage().imported()) {
+            return ForeignSnapshot.release(reported).orElseThrow();
+        }
+        return EtcdVersion.reported(reported).orElseGet(() -> EtcdVersion.parse(reported));
     }
 
     /// Returns the warnings to show before any restore.

@@ -61,19 +61,27 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         var scratch = ScratchDirectory.at(cluster.state().scratch());
         file = scratch.newFile();
         kept = false;
-        // The data for servers is prepared here, for one at a time.
-        var places = new ArrayList<Path>();
-        for (var host : hosts) {
-            if (host.local()) {
-                places.add(workDirectory(host));
-            }
-        }
-        if (places.isEmpty() || places.size() < hosts.size()) {
-            places.add(scratch.directory());
-        }
-        new DiskSpaceCheck(source.bytesMax(), scratch.directory(), places).requireSpace();
+        requireSpace(source.plan(), hosts, scratch.directory());
         rebuilt =
                 Optional.of(source.writeTo(file, scratch, scratch, transfer).snapshot().rebuilt());
+    }
+
+    /// Checks the space on this machine for [#build] and for the data that is prepared from the
+    /// file.
+    public static void requireSpace(RestorePlan plan, List<HostSpec> hosts, Path scratch)
+            throws IOException {
+        var places = new ArrayList<Path>();
+        for (HostSpec host : hosts) {
+            if (host.local()) {
+                places.add(RestoredData.near(host));
+            }
+        }
+        // The data for servers is prepared here, for one at a time.
+        if (places.isEmpty() || places.size() < hosts.size()) {
+            places.add(scratch);
+        }
+        new DiskSpaceCheck(SnapshotRebuilder.bytesMax(plan), scratch, places).requireSpace();
+        SnapshotRebuilder.requireSpace(plan, scratch, scratch);
     }
 
     private RestoredData tool() {
@@ -87,8 +95,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
 
     @Override
     public long memberBytes() throws IOException {
-        long bytes = Files.size(file);
-        return DiskSpaceCheck.bytesFor(bytes, 1) - bytes;
+        return DiskSpaceCheck.memberBytes(Files.size(file));
     }
 
     @Override

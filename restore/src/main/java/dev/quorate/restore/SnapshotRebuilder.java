@@ -26,7 +26,7 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
         return bytesMax(plan);
     }
 
-    static long bytesMax(RestorePlan plan) {
+    public static long bytesMax(RestorePlan plan) {
         return (long) (plan.point().chain().rawBytes() * SPARE);
     }
 

@@ -155,7 +155,7 @@ public class KubeadmRebuildIT {
         var listing = "find /etc/kubernetes /var/lib/etcd 2>&1 || true";
         var before = h1.succeed(listing);
 
-        var plan = run(next, earlier + identity + " --dry-run").expect(0);
+        var plan = run(next, earlier + identity + " --dry-run").expect(7);
 
         assertThat(words(plan))
                 .contains(

@@ -81,7 +81,8 @@ class StoredFormatsTest {
                     "manager.state.ManagerIdentity",
                     "restore.RestoreCheckpoint",
                     "restore.RestoreRates",
-                    "restore.drill.LatestDrill");
+                    "restore.drill.LatestDrill",
+                    "restore.drill.RestoreReadiness");
 
     @Test
     void storedNamesAreUnchanged() throws Exception {

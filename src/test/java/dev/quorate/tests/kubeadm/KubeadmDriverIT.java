@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.node.NodeDriver;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.tests.hosts.KubeadmCluster;
+import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.restores.InPlaceDriverContract;
+import dev.quorate.tests.restores.Obstacle;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -18,6 +21,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /// Runs the contract on a kubeadm control plane. The contract runs first, on data that was never
@@ -57,7 +61,7 @@ class KubeadmDriverIT extends InPlaceDriverContract {
         kubernetes.etcdctl(node, "put", "config", "bad");
 
         assertThat(quorate.succeed("dr", "drill", "-c", "prod").err())
-                .contains("meet the preconditions");
+                .contains("Restore in place: ready");
         quorate.start("restore run -c prod --latest --in-place --confirm prod".split(" "))
                 .await(Duration.ofMinutes(15))
                 .expect(0);
@@ -65,5 +69,31 @@ class KubeadmDriverIT extends InPlaceDriverContract {
         assertThat(kubernetes.etcdctl(node, "get", "config")).contains("good");
         assertThat(kubernetes.etcdctl(node, "member", "list"))
                 .contains("https://" + node.address() + ":2380");
+    }
+
+    @Override
+    protected List<Obstacle> obstacles() {
+        TestHost node = kubernetes.hosts().host(1);
+        return List.of(
+                Obstacle.withoutSudo(node),
+                Obstacle.unwritable(node, KubeadmNode.MANIFESTS),
+                Obstacle.unwritable(node, "/var/lib/etcd"),
+                Obstacle.missing(
+                        node, "/etc/kubernetes/pki/etcd/peer.key", "etcd would not start again"),
+                Obstacle.on(
+                        node,
+                        "kubelet.service is not active",
+                        "systemctl stop kubelet",
+                        "systemctl start kubelet"));
+    }
+
+    /// The kubelet would restart an etcd that was only killed.
+    @Override
+    protected List<Obstacle> stopEtcd() {
+        TestHost node = kubernetes.hosts().host(1);
+        node.succeed(
+                "cd /var/lib/etcd/member/snap && yes | head -c 65536 >damaged; mv damaged db &&"
+                        + " pkill -9 -x etcd");
+        return List.of(Obstacle.nearlyFull(node, "/var/lib/etcd"));
     }
 }

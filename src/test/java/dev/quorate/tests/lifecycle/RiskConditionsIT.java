@@ -40,7 +40,8 @@ class RiskConditionsIT {
             var cluster = quorate.create("dev", 1, "3.6.16");
             try {
                 quorate.succeed("backup", "now", "-c", "dev");
-                assertThat(quorate.succeed("dr", "drill", "-c", "dev").err()).contains("meet the");
+                assertThat(quorate.succeed("dr", "drill", "-c", "dev").err())
+                        .contains("Restore in place: ready");
                 assertThat(quorate.succeed("dr", "status").out()).startsWith("Local record");
                 assertThat(cluster.status().toString()).contains("DiskLow");
                 var filler = "of=" + quorate.stateRoot().resolve("data/filler");
@@ -49,8 +50,7 @@ class RiskConditionsIT {
                 assertThat(status.out()).contains("the disk of dev-1 is full");
                 var drill = quorate.run("dr", "drill", "-c", "dev").expect(3);
 
-                assertThat(drill.err())
-                        .contains("an in-place restore would be refused: not enough space");
+                assertThat(drill.err()).contains("Restore in place: not ready: not enough space");
 
                 try (var client =
                         KeyValueClient.of(

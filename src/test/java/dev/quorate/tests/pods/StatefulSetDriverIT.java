@@ -10,7 +10,9 @@ import dev.quorate.restore.kubernetes.KubeClient;
 import dev.quorate.restore.statefulset.StatefulSetApi;
 import dev.quorate.restore.statefulset.StatefulSetDriver;
 import dev.quorate.tests.hosts.PodCluster;
+import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.restores.InPlaceDriverContract;
+import dev.quorate.tests.restores.Obstacle;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -19,18 +21,41 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// Runs the contract on a StatefulSet with the layout of etcd's own example, from this machine.
 class StatefulSetDriverIT extends InPlaceDriverContract {
+    /// The rights that the chart grants, and one for the tunnel to the members.
+    private static final List<String> RIGHTS =
+            List.of(
+                    "get statefulsets",
+                    "patch statefulsets",
+                    "get pods",
+                    "list pods",
+                    "delete pods",
+                    "get pods/exec",
+                    "create pods/exec",
+                    "get persistentvolumeclaims",
+                    "get configmaps",
+                    "get jobs",
+                    "list jobs",
+                    "create jobs",
+                    "delete jobs",
+                    "get pods/portforward",
+                    "create pods/portforward");
+
     @TempDir Path files;
 
     private @Nullable PodCluster kubernetes;
+    private String namespace = "";
 
     @Override
     protected void start() throws Exception {
         kubernetes = PodCluster.start(files);
-        var namespace = kubernetes.etcd("contract", VOLUME_ROOT, WAL_DIR).namespace();
+        namespace = kubernetes.etcd("contract", VOLUME_ROOT, WAL_DIR).namespace();
         var key = files.resolve("key.pem").toString();
         var spec =
                 Files.writeString(
@@ -48,7 +73,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
                                 .formatted(
                                         namespace,
                                         kubernetes.image(),
-                                        kubernetes.kubeconfig(),
+                                        limitedKubeconfig(),
                                         Files.createDirectory(files.resolve("store"))));
         quorate.succeed("certs", "signing-key", "--out", key);
         quorate.succeed("cluster", "adopt", "-f", spec.toString(), "--signing-key", key);
@@ -70,6 +95,86 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE,
-                _ -> {});
+                _ -> {},
+                Optional::empty);
+    }
+
+    private Path limitedKubeconfig() throws Exception {
+        kubectl("create serviceaccount restorer");
+        grant(RIGHTS);
+        kubectl(
+                "create rolebinding restorer --role restorer --serviceaccount %s:restorer"
+                        .formatted(namespace));
+        Path file = Files.copy(kubernetes.kubeconfig(), files.resolve("restorer.conf"));
+        String token = kubectl("create token restorer").strip();
+        kubernetes.kubectl(
+                "--kubeconfig=" + file,
+                "config",
+                "set-credentials",
+                "restorer",
+                "--token=" + token);
+        kubernetes.kubectl(
+                "--kubeconfig=" + file, "config", "set-context", "--current", "--user=restorer");
+        return file;
+    }
+
+    private void grant(List<String> rights) throws Exception {
+        String rules =
+                rights.stream()
+                        .map(right ->
+                                right.replaceFirst(
+                                        "(.*) (.*)",
+                                        "{apiGroups: ['*'], verbs: [$1], resources: [$2]}"))
+                        .collect(Collectors.joining(", "));
+        Path role =
+                Files.writeString(
+                        files.resolve("role.yaml"),
+                        "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: {name: restorer}\nrules: [%s]"
+                                .formatted(rules));
+        kubectl("apply -f " + role);
+    }
+
+    private String kubectl(String arguments) {
+        return kubernetes.kubectl("-n %s %s".formatted(namespace, arguments).split(" "));
+    }
+
+    private Obstacle without(String right, String cause) {
+        return Obstacle.of(
+                cause,
+                () -> {
+                    grant(RIGHTS.stream().filter(other -> !other.equals(right)).toList());
+                    return () -> grant(RIGHTS);
+                });
+    }
+
+    @Override
+    protected List<Obstacle> obstacles() {
+        return List.of(
+                without("get persistentvolumeclaims", "persistentvolumeclaims"),
+                without("patch statefulsets", "may not patch statefulsets"),
+                without("delete pods", "may not delete pods"),
+                without("list jobs", "may not list jobs"),
+                without("create jobs", "jobs"),
+                without("get pods/exec", "pods/exec"),
+                without("delete jobs", "may not delete jobs"));
+    }
+
+    /// The tag then says nothing about the version, as under APISIX.
+    @Override
+    protected List<Obstacle> stopEtcd() {
+        TestHost node = kubernetes.node();
+        String image =
+                kubectl(
+                                "get statefulset etcd -o"
+                                        + " jsonpath={.spec.template.spec.containers[0].image}")
+                        .strip();
+        node.succeed(
+                "ctr -n k8s.io images tag --force %s localhost/unversioned:latest"
+                        .formatted(image));
+        kubectl("scale statefulset etcd --replicas 0");
+        kubectl("delete jobs,pods --all");
+        kubectl("set image statefulset/etcd *=localhost/unversioned:latest");
+        String volume = "/var/lib/volumes/%s/data-etcd-1".formatted(namespace);
+        return List.of(Obstacle.nearlyFull(node, volume).foundOnlyInFull());
     }
 }

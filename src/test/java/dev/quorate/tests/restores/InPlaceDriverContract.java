@@ -2,11 +2,13 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.replace.DataReplacementPlanner;
@@ -20,9 +22,13 @@ import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.ScratchSnapshot;
+import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.tests.fixture.AdoptedRelease;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.Volume;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -45,6 +51,7 @@ public abstract class InPlaceDriverContract {
             new ManagedDriver.Options(
                     "restore", "test", Duration.ofMinutes(15), false, OperationListener.none());
     private static final Duration DEADLINE = Duration.ofMinutes(1);
+    private static final String RESTORE = "restore run -c prod --latest --in-place --confirm prod";
 
     @RegisterExtension protected final Quorate quorate = Quorate.offlineForEachTest();
 
@@ -53,6 +60,79 @@ public abstract class InPlaceDriverContract {
 
     /// Opens the target as a new process would.
     protected abstract InPlaceDriver open(Cluster cluster) throws Exception;
+
+    /// Returns the obstacles of a running cluster, other than those on Quorate's machine.
+    protected abstract List<Obstacle> obstacles() throws Exception;
+
+    /// Stops all members, and returns the obstacles that would harm running ones.
+    protected abstract List<Obstacle> stopEtcd() throws Exception;
+
+    @Test
+    void dryRunFailsWheneverTheRestoreWould(@TempDir Path empty) throws Exception {
+        start();
+        quorate.succeed("backup", "now", "-c", "prod");
+        assertThat(quorate.succeed("dr", "drill", "-c", "prod").err())
+                .contains("Restore in place: ready\n");
+
+        var withoutEtcd = new HashMap<>(AdoptedRelease.OFFLINE);
+        withoutEtcd.putAll(Map.of("QUORATE_CACHE", empty.toString(), "QUORATE_ETCD_BIN", ""));
+        assertRefusedAlike(Obstacle.of("etcd 3.6.", () -> () -> {}), withoutEtcd);
+        if (Volume.isSupported()) {
+            assertRefusedAlike(
+                    Obstacle.of("not enough space", this::smallScratchDisk),
+                    AdoptedRelease.OFFLINE);
+        }
+        for (Obstacle obstacle : obstacles()) {
+            assertRefusedAlike(obstacle, AdoptedRelease.OFFLINE);
+        }
+        for (Obstacle obstacle : stopEtcd()) {
+            assertRefusedAlike(obstacle, AdoptedRelease.OFFLINE);
+        }
+
+        // A new pod of Quorate has never seen the members, and they do not respond.
+        try (Cluster cluster = services(Map.of()).clusters().open("prod")) {
+            cluster.state().write(KnownMembers.NONE);
+        }
+        quorate.succeed((RESTORE + " --dry-run").split(" "));
+        assertThat(quorate.succeed(RESTORE.split(" ")).out()).contains("Restored revision");
+    }
+
+    private AutoCloseable smallScratchDisk() throws Exception {
+        try (Cluster cluster = services(Map.of()).clusters().open("prod")) {
+            return Volume.empty(cluster.state().scratch(), 32 << 10);
+        }
+    }
+
+    private Services services(Map<String, String> variables) {
+        var all = new HashMap<>(environment());
+        all.putAll(variables);
+        return Services.system(all, InstantSource.system());
+    }
+
+    private void assertRefusedAlike(Obstacle obstacle, Map<String, String> variables)
+            throws Exception {
+        var cli = new InProcessCli(quorate.stateRoot(), InstantSource.system(), variables);
+        Services services = services(variables);
+        try (var _ = obstacle.removal().call();
+                Cluster cluster = services.clusters().open("prod")) {
+            ClusterRecord before = cluster.record();
+
+            CommandRun dryRun = cli.run((RESTORE + " --dry-run").split(" "));
+            assertThat(dryRun.exitCode()).as("%s%n%s", obstacle.cause(), dryRun).isNotZero();
+            dryRun.expectRefusal(dryRun.exitCode(), obstacle.cause());
+            cli.run(RESTORE.split(" ")).expectRefusal(dryRun.exitCode(), obstacle.cause());
+            assertThat(cluster.record()).isEqualTo(before);
+
+            RestoreReadiness found =
+                    services.readiness().checkLatest(cluster, ProgressListener.NONE).orElseThrow();
+            if (obstacle.readOnly()) {
+                assertThat(found.details()).contains(obstacle.cause());
+            } else {
+                assertThat(found.missing()).isEmpty();
+                assertThat(found.notChecked()).isNotEmpty();
+            }
+        }
+    }
 
     @Test
     void reportsEveryPhaseAndRepeatsItWithoutHarm(@TempDir Path directory) throws Exception {
@@ -121,8 +201,11 @@ public abstract class InPlaceDriverContract {
 
             // As on a manager that was recovered from an escrow.
             Files.delete(cluster.state().snapshot(incarnation));
-            assertThat(quorate.run("cluster", "status", "prod").out()).contains("HEALTHY");
+            quorate.run("cluster", "status", "prod");
             assertThat(cluster.record().state()).isEqualTo(ClusterRecord.State.ACTIVE);
+            // These phases have left out the backup of the restored data.
+            quorate.succeed("backup", "now", "-c", "prod");
+            assertThat(quorate.run("cluster", "status", "prod").out()).contains("HEALTHY");
         }
         assertEveryMemberServesTheBackup(services);
     }

@@ -93,7 +93,9 @@ class ScheduledBackupsIT {
                 .hasSize(1)
                 .allSatisfy(run -> {
                     assertThat(run.path("reason").asString()).isEqualTo("catch-up");
-                    assertThat(run.path("note").asString()).startsWith("passed: revision ");
+                    assertThat(run.path("note").asString())
+                            .startsWith("passed: revision ")
+                            .endsWith("restore in place: ready");
                 });
         var protection = scheduled.awaitProtection();
         assertThat(protection.path("lastDrill").path("passed").asBoolean()).isTrue();

@@ -162,6 +162,11 @@ final class ModelPorts {
         }
 
         @Override
+        public Optional<EtcdBinaries> find(EtcdVersion version, Platform platform) {
+            return Optional.of(ModelSite.binaries(version));
+        }
+
+        @Override
         public void verify(EtcdBinaries binaries) {}
 
         @Override

@@ -1,18 +1,26 @@
 package dev.quorate.tests.systemd;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.restore.node.NodeDriver;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.tests.fixture.AdoptedRelease;
+import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.hosts.SystemdEtcd;
+import dev.quorate.tests.hosts.TestHost;
+import dev.quorate.tests.hosts.TestHosts;
 import dev.quorate.tests.restores.InPlaceDriverContract;
+import dev.quorate.tests.restores.Obstacle;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 
 /// Runs the contract on systemd units with a configuration file and a separate log directory.
@@ -21,7 +29,7 @@ class SystemdDriverIT extends InPlaceDriverContract {
 
     @Override
     protected void start() throws Exception {
-        etcd = SystemdEtcd.start(SystemdEtcd.Style.YAML, AdoptedRelease.VERSION);
+        etcd = SystemdEtcd.start(SystemdEtcd.Style.YAML_TLS, AdoptedRelease.VERSION);
         etcd.adopt(quorate);
     }
 
@@ -39,5 +47,63 @@ class SystemdDriverIT extends InPlaceDriverContract {
                 OPTIONS,
                 InstantSource.system(),
                 ProgressListener.NONE);
+    }
+
+    @Override
+    protected List<Obstacle> obstacles() {
+        TestHost node = etcd.hosts().host(2);
+        String dropIns = "/etc/systemd/system/store@.service.d";
+        return List.of(
+                Obstacle.withoutSudo(node),
+                Obstacle.unwritable(node, etcd.style().data),
+                Obstacle.unwritable(node, "/srv/log"),
+                Obstacle.unwritable(node, "/etc/systemd/system"),
+                Obstacle.missing(node, "/usr/bin/gzip", "gzip is not installed"),
+                Obstacle.missing(node, "/usr/local/bin/etcd", "is not an executable file"),
+                Obstacle.missing(node, "/etc/ssl/etcd/ssl/ca.pem", "etcd would not start again"),
+                Obstacle.on(
+                        node,
+                        "RefuseManualStop",
+                        "mkdir %1$s; printf '[Unit]\\nRefuseManualStop=yes\\n' >%1$s/keep.conf; systemctl daemon-reload"
+                                .formatted(dropIns),
+                        "rm -r %s; systemctl daemon-reload".formatted(dropIns)));
+    }
+
+    @Override
+    protected List<Obstacle> stopEtcd() {
+        etcd.hosts().concurrently(node -> node.succeed("systemctl stop " + etcd.style().unit));
+        TestHost node = etcd.hosts().host(3);
+        return List.of(
+                Obstacle.nearlyFull(node, etcd.style().data),
+                Obstacle.nearlyFull(node, "/srv/log"));
+    }
+
+    @Test
+    void adoptionOfOneNodeNamesTheCommandThatAddsTheOthers() throws Exception {
+        etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, AdoptedRelease.VERSION);
+        List<String> logins =
+                etcd.nodes().stream().map(node -> TestHosts.USER + "@" + node.address()).toList();
+        quorate.succeed("host", "trust", "--yes", "--ssh", String.join(",", logins));
+
+        CommandRun adopted =
+                quorate.succeed(
+                        "cluster",
+                        "adopt",
+                        "-c",
+                        "prod",
+                        "--yes",
+                        "--ssh",
+                        logins.getFirst(),
+                        "--ssh-key",
+                        etcd.hosts().identityFile().toString());
+
+        assertThat(adopted.err())
+                .contains("Restore in place: not ready", "no host in the spec runs member h2");
+        assertThat(quorate.run("cluster", "status", "-c", "prod").out())
+                .contains("HEALTHY", "restore in place: not ready (checked ");
+        String suggested =
+                adopted.err().replaceFirst("(?s).*quorate (cluster adopt [^#]*?) +#.*", "$1");
+        assertThat(quorate.succeed((suggested + " --yes").split(" ")).err())
+                .contains("Restore in place: ready");
     }
 }

@@ -8,6 +8,7 @@ import dev.quorate.manager.release.install.KnownFlags;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
+import java.util.Optional;
 import java.util.Set;
 
 /// Provides etcd's binaries. A simulation supplies stand-ins, because it runs none of them.
@@ -21,6 +22,10 @@ public interface EtcdInstaller {
             throws IOException, InterruptedException {
         return binaries(version, Machine.current().platform(), progress);
     }
+
+    /// Finds the binaries without installing them.
+    Optional<EtcdBinaries> find(EtcdVersion version, Platform platform)
+            throws IOException, InterruptedException;
 
     /// Compares the files with their pinned digests.
     default void verify(EtcdBinaries binaries) throws IOException {
@@ -41,6 +46,12 @@ public interface EtcdInstaller {
                 try (var progress = new InstallProgress(listener)) {
                     return EtcdReleases.on(machine).obtain(version, platform, progress);
                 }
+            }
+
+            @Override
+            public Optional<EtcdBinaries> find(EtcdVersion version, Platform platform)
+                    throws IOException, InterruptedException {
+                return EtcdReleases.on(machine).forPlatform(platform).find(version);
             }
 
             @Override

@@ -91,6 +91,13 @@ final class BackupSupervisor implements AutoCloseable {
                                         INVENTORY_INTERVAL,
                                         () -> automation.checkInventory(cluster)),
                                 Worker.periodic(
+                                        "preflight",
+                                        name,
+                                        INVENTORY_INTERVAL,
+                                        () ->
+                                                automation.checkReadiness(
+                                                        cluster, collector.lastView())),
+                                Worker.periodic(
                                         "old-data",
                                         name,
                                         OldDataWatcher.INTERVAL,

@@ -94,7 +94,8 @@ class DaemonTest {
                         state,
                         ClusterConnector.system(InstantSource.system()),
                         Stores::open,
-                        Map.of()),
+                        Map.of(),
+                        _ -> {}),
                 new Metrics("1", InstantSource.system()),
                 HttpListenerTest.listener(state.root(), new ListenAddress.Off()),
                 Ports.system(Map.of(), InstantSource.system()));

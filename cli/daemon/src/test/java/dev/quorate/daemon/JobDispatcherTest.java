@@ -65,7 +65,8 @@ class JobDispatcherTest {
                         stateRoot,
                         ClusterConnector.system(clock),
                         Stores::open,
-                        Map.of(JobType.SNAPSHOT, snapshot));
+                        Map.of(JobType.SNAPSHOT, snapshot),
+                        _ -> {});
         return new JobDispatcher(
                 new AutomationService(
                         stateRoot,

@@ -87,7 +87,12 @@ class LostClusterTest {
                 new AutomationService(
                         stateRoot,
                         _ -> watch,
-                        new Jobs(stateRoot, ClusterConnector.system(CLOCK), Stores::open, Map.of()),
+                        new Jobs(
+                                stateRoot,
+                                ClusterConnector.system(CLOCK),
+                                Stores::open,
+                                Map.of(),
+                                _ -> {}),
                         ClusterConnector.system(CLOCK),
                         Stores::open),
                 cluster.state(),

@@ -1,5 +1,6 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
@@ -7,8 +8,10 @@ import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.AdoptionService.Adopted;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
 import dev.quorate.app.adoption.RepairOptIn;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.PlanView;
+import dev.quorate.cli.command.ReadinessView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -26,18 +29,14 @@ import java.util.Map;
 
 /// The prompts and output of the commands that adopt an adopted cluster or change its spec.
 record AdoptionFlow(
-        AdoptionService service,
-        Terminal terminal,
-        ChangeOptions change,
-        Format format,
-        Caller caller) {
+        Services services, Terminal terminal, ChangeOptions change, Format format, Caller caller) {
 
     /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
     ///
     /// @param ask whether to ask for confirmation
     int adopt(ClusterSpec spec, Map<Path, String> secrets, AdoptionService.Trust trust, boolean ask)
             throws IOException, InterruptedException {
-        var plan = service.plan(spec, secrets, trust, terminal);
+        var plan = service().plan(spec, secrets, trust, terminal);
         var found = plan.summary();
         terminal.note(
                 "Cluster    etcd %s, %s, %s, revision %d"
@@ -71,17 +70,30 @@ record AdoptionFlow(
                     change,
                     "Adopt the cluster as \"%s\" and take a first backup".formatted(spec.name()));
         }
-        var adopted = service.apply(plan, caller, terminal);
+        var adopted = service().apply(plan, caller, terminal);
         terminal.print(adopted, format, this::print);
         String purpose = "starts scheduled snapshots and continuous archiving";
-        terminal.next(
+        Remedy next =
                 adopted.daemonRunning()
                         ? Subcommand.CLUSTER_STATUS.on(spec.name())
                         : Subcommand.DAEMON_INSTALL
                                 .run()
                                 .comment(purpose)
-                                .inContainer(Subcommand.DAEMON_RUN.run().comment(purpose)));
+                                .inContainer(Subcommand.DAEMON_RUN.run().comment(purpose));
+        terminal.next(next.then(checkRestore(spec.name())));
         return adopted.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    private AdoptionService service() {
+        return services.adoption();
+    }
+
+    /// Returns the steps that an in-place restore still needs.
+    private Remedy checkRestore(String name) throws IOException, InterruptedException {
+        try (Cluster cluster = services.clusters().open(name)) {
+            return ReadinessView.print(
+                    services.readiness().checkLatest(cluster, terminal), terminal);
+        }
     }
 
     private void print(Adopted adopted) {
@@ -113,7 +125,7 @@ record AdoptionFlow(
         var desired =
                 (file == null && !escrow.isEmpty()
                                 ? cluster.spec()
-                                : service.planChange(cluster, file, terminal))
+                                : service().planChange(cluster, file, terminal))
                         .withEscrow(escrow);
         var changes = SpecDiff.between(cluster.spec(), desired);
         var unchanged = changes.isEmpty();
@@ -132,7 +144,7 @@ record AdoptionFlow(
         } else {
             terminal.confirmSpec(change, confirm, cluster.name(), changes);
             terminal.print(
-                    service.change(cluster, desired, change.lockTimeout(), caller, terminal),
+                    service().change(cluster, desired, change.lockTimeout(), caller, terminal),
                     format,
                     _ -> terminal.data("Updated the " + subject));
         }
@@ -141,7 +153,7 @@ record AdoptionFlow(
 
     /// Checks the nodes and, unless this is a dry run, turns on automatic repair.
     int turnOnRepair(Cluster cluster) throws IOException, InterruptedException {
-        Outcome planned = service.planRepair(cluster, terminal);
+        Outcome planned = service().planRepair(cluster, terminal);
         if (change.dryRun) {
             terminal.print(
                     planned,
@@ -157,7 +169,7 @@ record AdoptionFlow(
                 "Let the daemon replace the members of \"%s\" whose data is lost or corrupt"
                         .formatted(cluster.name()));
         terminal.print(
-                service.turnOnRepair(cluster, change.lockTimeout(), caller),
+                service().turnOnRepair(cluster, change.lockTimeout(), caller),
                 format,
                 _ -> terminal.data(RepairOptIn.result(cluster.name())));
         terminal.next(Subcommand.CLUSTER_STATUS.on(cluster.name()));

@@ -135,7 +135,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     }
 
     private AdoptionFlow flow() {
-        return new AdoptionFlow(services().adoption(), terminal(), change, output.format, caller());
+        return new AdoptionFlow(services(), terminal(), change, output.format, caller());
     }
 
     /// Registering must not replace the escrow of the daemon that has the same key.

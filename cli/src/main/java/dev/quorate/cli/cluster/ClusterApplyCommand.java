@@ -65,8 +65,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
         var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = clusters().open(option.required())) {
             if (!cluster.can(Capability.PROVISION)) {
-                return new AdoptionFlow(
-                                services().adoption(), terminal(), change, output.format, caller())
+                return new AdoptionFlow(services(), terminal(), change, output.format, caller())
                         .apply(cluster, file, escrowKeys, confirm);
             }
             awaitReady(cluster);

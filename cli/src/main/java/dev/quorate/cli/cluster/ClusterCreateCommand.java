@@ -83,8 +83,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         var request = request(creator);
         var external = request.file().filter(read -> !read.can(Capability.PROVISION));
         if (external.isPresent()) {
-            return new AdoptionFlow(
-                            services().adoption(), terminal, change, output.format, caller())
+            return new AdoptionFlow(services(), terminal, change, output.format, caller())
                     .adopt(external.get(), Map.of(), AdoptionService.Trust.NONE, false);
         }
         var name = request.name();

@@ -9,6 +9,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.restore.drill.RestoreReadiness;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,6 +78,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                                         ? Text.age(copy.lagSeconds()) + " behind"
                                                         : "no complete copy yet")));
         add(lines, "Recovery", recovery(recovery));
+        add(lines, "Preflight", readiness(recovery));
         archiving(recovery).ifPresent(text -> add(lines, "Archiving", text));
         if (wide) {
             add(
@@ -212,6 +214,15 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                                                         last.tookMillis()))))
                         .orElse("no drill yet");
         return text + "; " + drill + nextRun(recovery, JobType.DRILL);
+    }
+
+    private static String readiness(BackupStatus recovery) {
+        if (recovery.readiness().isEmpty()) {
+            return "restore in place: not checked yet; a drill checks it";
+        }
+        RestoreReadiness last = recovery.readiness().get();
+        return "restore in place: %s (checked %s)%s"
+                .formatted(last.verdict(), recovery.ago(last.at()), last.details());
     }
 
     private static String window(BackupStatus recovery) {

@@ -2,14 +2,15 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
-import dev.quorate.app.Errors;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.restore.DrillResult;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.ReadinessView;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.option.HistoryOptions;
@@ -20,6 +21,8 @@ import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import org.jspecify.annotations.Nullable;
@@ -48,8 +51,8 @@ import java.util.stream.Stream;
             "Also decodes every Kubernetes object, and exits with code 3 if that fails. With the"
                 + " escrow's --identity, the drill fails unless the saved keys decrypt the objects"
                 + " that are encrypted at rest.",
-            "Then checks the preconditions of an in-place restore on the cluster's hosts, and exits"
-                    + " with code 3 if they are not met."
+            "Then runs the preflight of an in-place restore, and exits with code 3 if a"
+                    + " prerequisite is missing. An installation that only backs up needs none."
         },
         footer = {
             "  quorate dr drill -c prod",
@@ -125,7 +128,7 @@ public final class DrDrillCommand extends BaseCommand {
             if (!drill.passed()) {
                 return Failure.MISMATCH.exitCode();
             }
-            int code = checkInPlace(scope, point.chain().rawBytes());
+            int code = checkInPlace(scope, plan.restore());
             return unreadable ? ExitCode.WARNINGS : code;
         }
     }
@@ -171,31 +174,19 @@ public final class DrDrillCommand extends BaseCommand {
         return found.undecodable() > 0;
     }
 
-    private int checkInPlace(BackupScope scope, long bytes) throws InterruptedException {
+    private int checkInPlace(BackupScope scope, RestorePlan drilled) throws InterruptedException {
+        Optional<RestoreReadiness> result;
         try {
-            if (services()
-                    .inPlace()
-                    .check(scope.cluster().orElseThrow(), bytes, caller(), terminal())) {
-                terminal().note("The hosts meet the preconditions of an in-place restore.");
-            }
-            return ExitCode.DONE;
+            result =
+                    services()
+                            .readiness()
+                            .checkFully(scope.cluster().orElseThrow(), drilled, terminal());
         } catch (OperatorException | IOException failed) {
-            var error = Errors.toOperatorException(failed);
-            if (error.failure() == Failure.BUSY) {
-                terminal()
-                        .warning(
-                                "the preconditions of an in-place restore were not"
-                                        + " checked: "
-                                        + Text.printable(error.problem()));
-                return ExitCode.DONE;
-            }
-            terminal()
-                    .warning(
-                            "an in-place restore would be refused: "
-                                    + Text.printable(error.problem()));
-            // The further lines are ways to restore in spite of the problem.
-            terminal().next(error.remedy().first());
-            return ExitCode.WARNINGS;
+            throw new AfterOutputException(failed);
         }
+        Remedy repair = ReadinessView.print(result, terminal());
+        repair.ifAny().ifPresent(terminal()::next);
+        boolean refused = result.filter(found -> found.configured() && !found.ready()).isPresent();
+        return refused ? ExitCode.WARNINGS : ExitCode.DONE;
     }
 }

@@ -51,7 +51,7 @@ final class InPlaceFlow extends InPlaceOptions {
     int execute(InPlaceRun run, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
         if (change.dryRun) {
-            printDryRun(plan, output.format, terminal, terminal::note);
+            printDryRun(run, plan, output.format, terminal, terminal::note);
             return ExitCode.DONE;
         }
         lines(plan).forEach(terminal::note);
@@ -72,12 +72,19 @@ final class InPlaceFlow extends InPlaceOptions {
 
     /// @param details receives the lines before the summary
     static void printDryRun(
-            InPlacePlan plan, Format format, Terminal terminal, Consumer<String> details) {
+            InPlaceRun run,
+            InPlacePlan plan,
+            Format format,
+            Terminal terminal,
+            Consumer<String> details) {
+        if (!format.document()) {
+            lines(plan).forEach(details);
+        }
+        run.requireConsent();
         if (format.document()) {
             terminal.data(plan, format);
             return;
         }
-        lines(plan).forEach(details);
         for (int i = 0; i < plan.steps().size(); i++) {
             details.accept("%4d. %s".formatted(i + 1, plan.steps().get(i)));
         }

@@ -2,6 +2,7 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Remedy;
 import dev.quorate.app.recovery.InPlacePlan;
+import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
@@ -51,14 +52,19 @@ public final class RestorePlanCommand extends TargetCommand {
     public Integer call() throws IOException, InterruptedException {
         rejectOptionsOfOtherDestinations();
         if (inPlace) {
-            return planInPlace(given, (_, plan, run) -> printInPlace(plan, run));
+            return planInPlace(given, this::printInPlace);
         }
         return planElsewhere();
     }
 
-    private int printInPlace(InPlacePlan plan, Remedy run) {
+    private int printInPlace(InPlacePlanner planner, InPlacePlan plan, Remedy run) {
         var terminal = terminal();
-        InPlaceFlow.printDryRun(plan, given.output.format, terminal, terminal::data);
+        InPlaceFlow.printDryRun(
+                services().inPlace().runFor(planner),
+                plan,
+                given.output.format,
+                terminal,
+                terminal::data);
         if (!given.output.format.document()) {
             terminal.next(run.withAll(inPlaceArguments(plan.cluster())));
         }

@@ -110,6 +110,7 @@ class BackupStatusTest {
                         List.of(),
                         Optional.empty(),
                         Optional.empty(),
+                        Optional.empty(),
                         now);
 
         assertThat(recovery.rpo()).hasHours(5);
@@ -149,6 +150,7 @@ class BackupStatusTest {
                             Optional.of(heartbeat),
                             false,
                             List.of(),
+                            Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
                             now);
@@ -225,6 +227,7 @@ class BackupStatusTest {
                             List.of(),
                             Optional.empty(),
                             Optional.empty(),
+                            Optional.empty(),
                             now);
 
             assertThat(StatusView.recovery(recovery)).contains("to 20m ago", "RPO 20m");
@@ -264,6 +267,7 @@ class BackupStatusTest {
                             Optional.empty(),
                             false,
                             List.of(),
+                            Optional.empty(),
                             Optional.empty(),
                             Optional.empty(),
                             now);

@@ -1,9 +1,12 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.ssh.ExternalNode.Layout;
@@ -19,6 +22,7 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.plan.preview.PlanPreview;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.DataReport.Activity;
@@ -28,6 +32,7 @@ import dev.quorate.manager.replace.DataReport.Stage;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -46,9 +51,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -66,6 +73,7 @@ public final class ManagedDriver implements InPlaceDriver {
     private final Map<String, Path> prepared = new HashMap<>();
 
     private final Map<String, String> staged = new HashMap<>();
+    private final Map<String, Host.RestoreSite> sites = new HashMap<>();
 
     /// The view behind the last report. A member without quorum makes every observation wait.
     private @Nullable ClusterView reported;
@@ -287,11 +295,66 @@ public final class ManagedDriver implements InPlaceDriver {
     }
 
     @Override
-    public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
-        var host = spec.host(name).orElseThrow();
+    public List<Prerequisite> prerequisites(Intent.Restore request) {
+        return request.placements().stream()
+                .map(member ->
+                        Prerequisite.readOnly("host " + member.host(), () -> requireUsable(member)))
+                .toList();
+    }
+
+    private void requireUsable(Placement member) throws IOException {
+        Optional<String> obstacle = site(member).obstacle();
+        if (obstacle.isPresent()) {
+            throw ErrorCode.HOST_COMMAND_FAILED.error(
+                    "cannot restore on host %s: %s".formatted(member.host(), obstacle.get()),
+                    Remedy.check("correct this on host " + member.host()).then(Remedy.RETRY));
+        }
+    }
+
+    @Override
+    public Prerequisite space(List<Placement> members, long bytes) {
+        return Prerequisite.readOnly(
+                "the disk space on the hosts",
+                () -> {
+                    for (Placement member : members) {
+                        OptionalLong free =
+                                lastView()
+                                        .host(member.host())
+                                        .orElseThrow()
+                                        .diagnostics()
+                                        .freeBytes();
+                        if (free.isPresent()) {
+                            requireSpace(
+                                    host(member),
+                                    free.getAsLong() + site(member).leftoverBytes(),
+                                    bytes);
+                        }
+                    }
+                });
+    }
+
+    @Override
+    public Set<Platform> serverPlatforms(Intent.Restore request) throws IOException {
+        var platforms = new HashSet<Platform>();
+        for (Placement member : request.placements()) {
+            site(member).platform().ifPresent(platforms::add);
+        }
+        return platforms;
+    }
+
+    private Host.RestoreSite site(Placement member) throws IOException {
+        Host.RestoreSite site = sites.get(member.host());
+        if (site == null) {
+            site = context.hosts().inspectForRestore(host(member), spec.version());
+            sites.put(member.host(), site);
+        }
+        return site;
+    }
+
+    private void requireSpace(HostSpec host, long freeBytes, long bytes) {
         DiskReserve.requireOnHost(
-                "%s on host %s".formatted(host.dataDir(), name),
-                context.hosts().inspect(host).freeBytes(),
+                "%s on host %s".formatted(host.dataDir(), host.name()),
+                freeBytes,
                 bytes,
                 Subcommand.MEMBER_QUARANTINE_LIST
                         .on(spec.name())
@@ -309,7 +372,7 @@ public final class ManagedDriver implements InPlaceDriver {
             var host = host(placement);
             lock.check();
             hosts.discardStaged(host);
-            requireSpace(host.name(), source.memberBytes());
+            requireSpace(host, context.hosts().inspect(host).freeBytes(), source.memberBytes());
             var directory =
                     source.prepare(
                             placement.member(),

@@ -1,6 +1,7 @@
 package dev.quorate.manager.host;
 
 import dev.quorate.certs.MemberFiles;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
@@ -102,6 +103,21 @@ public interface Host {
     /// @param preparedMember the directory that becomes `member`
     /// @throws dev.quorate.OperatorException if the member has data or is running
     void installData(HostSpec host, Path preparedMember) throws IOException;
+
+    /// The facts about a host that only an in-place restore needs.
+    ///
+    /// @param platform empty for this machine
+    /// @param leftoverBytes the data of an interrupted restore, which the next one deletes first
+    /// @param obstacle why the member's data could not be replaced
+    record RestoreSite(Optional<Platform> platform, long leftoverBytes, Optional<String> obstacle) {
+        public static final RestoreSite USABLE =
+                new RestoreSite(Optional.empty(), 0, Optional.empty());
+    }
+
+    /// Inspects a host for an in-place restore, and changes nothing.
+    default RestoreSite inspectForRestore(HostSpec host, EtcdVersion version) throws IOException {
+        return RestoreSite.USABLE;
+    }
 
     /// Transfers restored data while the old member still runs, so that a later [#installData] with
     /// the same path only renames it.

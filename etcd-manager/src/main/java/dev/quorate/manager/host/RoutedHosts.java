@@ -3,6 +3,7 @@ package dev.quorate.manager.host;
 import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
@@ -99,6 +100,11 @@ public record RoutedHosts(Hosts local, Hosts servers) implements Hosts {
     public void copyData(HostSpec host, Optional<String> quarantined, Path target)
             throws IOException {
         of(host).copyData(host, quarantined, target);
+    }
+
+    @Override
+    public RestoreSite inspectForRestore(HostSpec host, EtcdVersion version) throws IOException {
+        return of(host).inspectForRestore(host, version);
     }
 
     @Override

@@ -3,12 +3,14 @@ package dev.quorate.manager.replace;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager.HeldLock;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 
 /// The members whose data is replaced. Every method can be interrupted and called again, also by
 /// another process. `InPlaceDriverContract` tests each implementation.
@@ -41,8 +43,18 @@ public interface InPlaceDriver extends AutoCloseable {
     /// @throws OperatorException if the replacement would be unsafe
     Layout plan(String incarnation, EtcdVersion version) throws IOException, InterruptedException;
 
-    /// Refuses if a member's disk has no room for `bytes` and its reserve. Changes nothing.
-    void requireSpace(String host, long bytes) throws IOException, InterruptedException;
+    /// Returns the rights, programs and files that the phases need. A phase must need nothing that
+    /// is checked neither here, nor by [#space], nor by [#plan].
+    List<Prerequisite> prerequisites(Intent.Restore request);
+
+    /// Returns the check that the disk of each member has room for `bytes` and its reserve. Data
+    /// that an interrupted run has staged counts as free.
+    Prerequisite space(List<Intent.Placement> members, long bytes);
+
+    /// Returns the platforms of the servers on which Quorate installs etcd.
+    default Set<Platform> serverPlatforms(Intent.Restore request) throws IOException {
+        return Set.of();
+    }
 
     /// Describes the steps that remain of a replacement that has begun.
     List<String> remaining(Intent.Restore request, Phase next)

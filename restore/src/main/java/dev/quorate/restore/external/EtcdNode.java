@@ -13,6 +13,16 @@ import java.util.Optional;
 /// A node of an external cluster, and the way in which its owner runs etcd. Its settings come from
 /// files, so they are known while etcd is down.
 public interface EtcdNode {
+    /// The flags that name a file without which etcd does not start.
+    List<String> TLS_FLAGS =
+            List.of(
+                    "cert-file",
+                    "key-file",
+                    "trusted-ca-file",
+                    "peer-cert-file",
+                    "peer-key-file",
+                    "peer-trusted-ca-file");
+
     /// The settings of a member.
     ///
     /// @param initialCluster the members when this one was added, as `name=url`
@@ -45,6 +55,9 @@ public interface EtcdNode {
 
     /// Returns the path of the peer certificate on the node, if the settings name one.
     Optional<String> peerCertificate();
+
+    /// Returns the files of [#TLS_FLAGS] that must be on the node before a restore.
+    List<String> tlsFiles();
 
     /// Returns the argument that identifies etcd to the installation's script.
     String etcd();

@@ -4,6 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Stopwatch;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -15,6 +16,8 @@ import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry.Type;
@@ -23,6 +26,7 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -31,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 
 /// Runs and journals the steps that replace the data of an external cluster.
 public final class ExternalSteps {
@@ -90,17 +95,41 @@ public final class ExternalSteps {
     }
 
     /// Refuses a cluster whose members are not the hosts in its spec.
-    public static OperatorException wrongHosts(Cluster cluster, String reason) {
+    public static OperatorException wrongHosts(Cluster cluster, String reason) throws IOException {
         return ErrorCode.CONTROL_PLANE_INVALID.error(
                 "cannot restore cluster \"%s\" in place: %s"
                         .formatted(cluster.name(), Text.printable(reason)),
-                Subcommand.CLUSTER_ADOPT
-                        .on(cluster.name())
-                        .with("--ssh", "USER@HOST,...")
+                addHosts(cluster)
                         .comment(
                                 "adds hosts; while etcd is down, edit `hosts` in "
                                         + cluster.state().specFile())
                         .or(Subcommand.DR_RUNBOOK.on(cluster.name()).comment("restore by hand")));
+    }
+
+    /// Returns the command that puts the nodes of all known members into the spec. It repeats the
+    /// login of the hosts that are already there.
+    public static Remedy addHosts(Cluster cluster) throws IOException {
+        ExternalSpec access = cluster.spec().requireExternal();
+        Optional<SshTarget> login =
+                access.hosts().stream().flatMap(host -> host.ssh().stream()).findFirst();
+        String user = login.flatMap(SshTarget::user).map(name -> name + "@").orElse("");
+        String nodes =
+                cluster.knownMembers().members().stream()
+                        .flatMap(member -> member.peerUrls().stream().limit(1))
+                        .map(url -> user + URI.create(url).getHost())
+                        .collect(Collectors.joining(","));
+        if (nodes.isEmpty()) {
+            nodes = user + access.endpoints().getFirst().getHost();
+        }
+        List<String> key =
+                login.flatMap(SshTarget::identityFile)
+                        .map(file -> List.of("--ssh-key", file.toString()))
+                        .orElse(List.of());
+        return Subcommand.CLUSTER_ADOPT
+                .on(cluster.name())
+                .with("--ssh", nodes)
+                .withAll(key)
+                .comment("adds the hosts while etcd responds; USER@HOST selects another login");
     }
 
     /// Refuses data that the members' etcd cannot run. Their owner chooses the version. All patch

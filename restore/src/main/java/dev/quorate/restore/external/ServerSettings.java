@@ -67,9 +67,9 @@ public record ServerSettings(Map<String, String> values) {
                         top.get("client-transport-security") instanceof Map<?, ?> map
                                 ? map
                                 : Map.of();
-                if (top.get("peer-transport-security") instanceof Map<?, ?> peer
-                        && peer.get("cert-file") instanceof String file) {
-                    values.put("peer-cert-file", file);
+                if (top.get("peer-transport-security") instanceof Map<?, ?> peer) {
+                    peer.forEach((key, value) ->
+                            values.put("peer-" + key, value == null ? "" : value.toString()));
                 }
                 for (var map : List.<Map<?, ?>>of(top, client)) {
                     map.forEach((key, value) ->

@@ -287,6 +287,12 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
         return pod().flagPaths("peer-cert-file").stream().findFirst();
     }
 
+    /// An empty node gets its files from the escrow.
+    @Override
+    public List<String> tlsFiles() {
+        return empty ? List.of() : pod().flagPaths("(%s)".formatted(String.join("|", TLS_FLAGS)));
+    }
+
     private StaticPod pod() {
         return StaticPod.parse(manifest.text()).orElseThrow();
     }

@@ -98,4 +98,11 @@ public record Kubeconfig(
     public String toString() {
         return "Kubeconfig[%s, credentials redacted]".formatted(server);
     }
+
+    /// Returns false in a pod that was given no access to the API.
+    public static boolean isProvided(Optional<Path> given, Map<String, String> variables) {
+        return given.isPresent()
+                || !locate(variables).isEmpty()
+                || Files.exists(SERVICE_ACCOUNT.resolve("token"));
+    }
 }

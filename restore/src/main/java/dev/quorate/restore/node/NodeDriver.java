@@ -25,6 +25,7 @@ import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
@@ -229,12 +230,25 @@ public final class NodeDriver implements InPlaceDriver {
     }
 
     @Override
-    public void requireSpace(String name, long bytes) throws IOException, InterruptedException {
+    public List<Prerequisite> prerequisites(Intent.Restore request) {
+        ExternalSteps.Each<EtcdNode> check =
+                node -> node.shell().preflight(node.etcd(), node.tlsFiles());
+        return List.of(Prerequisite.readOnly("the nodes", () -> onAll(placed(request), check)));
+    }
+
+    @Override
+    public Prerequisite space(List<Intent.Placement> members, long bytes) {
+        return Prerequisite.readOnly(
+                "the disk space on the nodes",
+                () -> onAll(members, member -> requireSpace(member.host(), bytes)));
+    }
+
+    private void requireSpace(String name, long bytes) throws IOException, InterruptedException {
         var shell = nodes.node(name).shell();
         var data = shell.layout().data();
         DiskReserve.requireOnHost(
                 "%s on node %s".formatted(data, name),
-                shell.freeBytes(),
+                shell.stagingBytes(),
                 bytes,
                 ExternalNode.on(shell.host(), "du -h -d 1 " + ShellText.quoted(data)));
     }

@@ -21,6 +21,7 @@ import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.DataReport.Activity;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Phase;
+import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -37,6 +38,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// The etcd of a StatefulSet, as the target of a replacement. A host is a pod.
@@ -46,6 +48,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class StatefulSetDriver implements InPlaceDriver {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
     private static final int CONFLICTS_MAX = 10;
+    private static final String VOLUMES = "the volumes and their Jobs";
     private static final Step STOP =
             new Step(Phase.STOP, "scale the StatefulSet to zero", "Stopped etcd");
     private static final Step START =
@@ -54,6 +57,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
     private final Cluster cluster;
     private final StatefulSetApi api;
     private final StatefulSetMembers set;
+    private final EtcdVersion lastVersion;
     private final VolumeJobs jobs;
     private final ExternalSteps steps;
     private final Duration timeout;
@@ -73,6 +77,11 @@ public final class StatefulSetDriver implements InPlaceDriver {
         void accept(long clusterId) throws InterruptedException;
     }
 
+    /// Supplies the etcd version of the newest backup, for an image with a tag such as `latest`.
+    public interface BackedUpVersion {
+        Optional<EtcdVersion> read() throws IOException;
+    }
+
     /// Reads the StatefulSet, and records a restore that it shows. Starts no Job yet.
     ///
     /// @param api is closed with this target
@@ -83,17 +92,31 @@ public final class StatefulSetDriver implements InPlaceDriver {
             ManagedDriver.Options options,
             InstantSource clock,
             NoticeListener notes,
-            Starting starting)
+            Starting starting,
+            BackedUpVersion backedUp)
             throws IOException, InterruptedException {
         this.cluster = cluster;
         this.api = api;
         this.set = StatefulSetMembers.read(api, cluster, api.statefulSet());
+        this.lastVersion =
+                set.version().isPresent()
+                        ? set.version().get()
+                        : backedUp.read().orElseThrow(this::unknownVersion);
         this.jobs = new VolumeJobs(api);
         this.steps = new ExternalSteps(cluster, options, clock, notes);
         this.timeout = options.timeout();
         this.notes = notes;
         this.starting = starting;
         RestoreAnnotation.catchUp(cluster, RestoreAnnotation.read(cluster, set.object()));
+    }
+
+    private OperatorException unknownVersion() {
+        return api.refusal(
+                "its etcd version is unknown: etcd does not respond, its image has no version in"
+                        + " its tag, and there is no backup",
+                api.kubectl(
+                        "edit statefulset %s  # put the version into the image's tag"
+                                .formatted(api.spec().name())));
     }
 
     @Override
@@ -125,6 +148,10 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     private void inspect() throws IOException, InterruptedException {
+        if (facts.isEmpty()) {
+            // Without these rights, the first Job would fail without a reason, or be left behind.
+            new RestoreRights(api).require();
+        }
         onAll(set.pods(), pod -> facts.put(pod.name(), jobs.call(pod, "facts").lines().toList()));
     }
 
@@ -165,35 +192,14 @@ public final class StatefulSetDriver implements InPlaceDriver {
 
     @Override
     public EtcdVersion version() {
-        return set.version().runnable();
+        return lastVersion.runnable();
     }
 
     @Override
     public Layout plan(String incarnation, EtcdVersion version)
             throws IOException, InterruptedException {
         var _ = unchanged(true);
-        steps.requireVersion(version, set.version());
-        var report = report();
-        // A running member has a database and a log, wherever its template seems to put them.
-        var serving = report.hosts().getFirst().activity() == Activity.SERVING;
-        var lost =
-                set.pods().stream()
-                        .filter(pod ->
-                                facts(pod).contains("no-log")
-                                        ? serving || pod.mayHideWalDir()
-                                        : serving && report.on(pod.name()).incarnation().isEmpty())
-                        .toList();
-        if (2 * lost.size() > set.pods().size()) {
-            var data = lost.getFirst().dataDir();
-            throw api.refusal(
-                    "etcd's data is not in %s, or its log is not in %s"
-                            .formatted(
-                                    data,
-                                    lost.getFirst().walDir().orElse(data.resolve("member/wal"))),
-                    Remedy.check(
-                            "set external.statefulSet.dataDir and walDir in the spec to the"
-                                    + " directories that etcd uses"));
-        }
+        steps.requireVersion(version, lastVersion);
         var request = new Intent.Restore(incarnation, set.placements());
         return new Layout(
                 request,
@@ -230,12 +236,52 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     @Override
-    public void requireSpace(String host, long bytes) throws IOException, InterruptedException {
+    public List<Prerequisite> prerequisites(Intent.Restore request) {
+        return List.of(
+                Prerequisite.readOnly(
+                        "the rights in the namespace", new RestoreRights(api)::require),
+                Prerequisite.readOnly(
+                        "the admission rules", new RestoreRights(api)::requireAdmittedScaling),
+                Prerequisite.withSideEffects(VOLUMES, this::requireUsableVolumes));
+    }
+
+    private void requireUsableVolumes() throws IOException, InterruptedException {
+        var report = report();
+        // A running member has a database and a log, wherever its template seems to put them.
+        var serving = report.hosts().getFirst().activity() == Activity.SERVING;
+        var lost =
+                set.pods().stream()
+                        .filter(pod ->
+                                facts(pod).contains("no-log")
+                                        ? serving || pod.mayHideWalDir()
+                                        : serving && report.on(pod.name()).incarnation().isEmpty())
+                        .toList();
+        if (2 * lost.size() > set.pods().size()) {
+            var data = lost.getFirst().dataDir();
+            throw api.refusal(
+                    "etcd's data is not in %s, or its log is not in %s"
+                            .formatted(
+                                    data,
+                                    lost.getFirst().walDir().orElse(data.resolve("member/wal"))),
+                    Remedy.check(
+                            "set external.statefulSet.dataDir and walDir in the spec to the"
+                                    + " directories that etcd uses"));
+        }
+        onAll(set.pods(), pod -> jobs.call(pod, "preflight"));
+    }
+
+    @Override
+    public Prerequisite space(List<Intent.Placement> members, long bytes) {
+        return Prerequisite.withSideEffects(
+                VOLUMES, () -> onAll(members, member -> requireSpace(member.host(), bytes)));
+    }
+
+    private void requireSpace(String host, long bytes) throws IOException, InterruptedException {
         var pod = set.pod(host);
         var claim = pod.mount(pod.dataDir()).claim();
         DiskReserve.requireOnHost(
                 "claim " + claim,
-                Long.parseLong(jobs.call(pod, "free_bytes")),
+                Long.parseLong(jobs.call(pod, "staging_bytes")),
                 bytes,
                 api.kubectl(
                         "edit pvc %s  # enlarge it, or delete the quarantine directories of earlier restores"

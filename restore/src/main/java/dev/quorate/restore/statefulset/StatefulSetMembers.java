@@ -16,14 +16,20 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// A StatefulSet that can be restored in place, and its members. Reading it does not need etcd.
 ///
 /// @param peers the member of each pod, in the same order
+/// @param version empty if the image's tag has none, and this manager has seen no member
 record StatefulSetMembers(
-        JsonNode object, List<EtcdPod> pods, List<Peer> peers, String token, EtcdVersion version) {
+        JsonNode object,
+        List<EtcdPod> pods,
+        List<Peer> peers,
+        String token,
+        Optional<EtcdVersion> version) {
     private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
 
     /// @throws dev.quorate.OperatorException if a restore would be unsafe or could not finish
@@ -114,11 +120,7 @@ record StatefulSetMembers(
                                     ? Stream.of(tag.group(1))
                                     : known.stream().flatMap(member -> member.version().stream()))
                             .flatMap(text -> EtcdVersion.reported(text).stream())
-                            .min(Comparator.naturalOrder())
-                            .orElseThrow(() ->
-                                    new IllegalArgumentException(
-                                            "etcd does not respond, and its image has no version in"
-                                                    + " its tag"));
+                            .min(Comparator.naturalOrder());
             for (var pod : pods) {
                 requireClaims(api, pod, replicas);
             }

@@ -27,6 +27,7 @@ public record SystemdNode(
         String etcd,
         List<String> clientUrls,
         Optional<String> peerCertificate,
+        List<String> tlsFiles,
         boolean startsAtBoot)
         implements EtcdNode {
     /// Reads the unit, its environment files and its configuration file.
@@ -92,6 +93,11 @@ public record SystemdNode(
                     name,
                     settings.urls("advertise-client-urls").stream().map(URI::toString).toList(),
                     settings.get("peer-cert-file").map(unit::absolute),
+                    TLS_FLAGS.stream()
+                            .map(settings::get)
+                            .flatMap(Optional::stream)
+                            .map(unit::absolute)
+                            .toList(),
                     !unit.get("UnitFileState").equals("disabled"));
         } catch (IllegalArgumentException unusable) {
             throw refusal(shell, name, "it " + unusable.getMessage());

@@ -40,8 +40,16 @@ facts() {
     done
 }
 
-free_bytes() {
-    echo $(($(stat -f -c '%a * %S' "$mount")))
+# Prints the room for restored data. Staging first deletes what an interrupted run has left.
+staging_bytes() {
+    require_log_space "$home" "$logs" "$(used_bytes "$logs"/quorate-staged-*)"
+    echo $(($(stat -f -c '%a * %S' "$mount") + $(used_bytes "$home"/quorate-staged-*)))
+}
+
+# Refuses if a later step of a restore would fail.
+preflight() {
+    require_programs
+    require_writable "$home" "$data" "$data/member" "$logs" "${wal:-$data}"
 }
 
 discard() {

@@ -27,6 +27,7 @@ import dev.quorate.manager.control.ExternalMonitor;
 import dev.quorate.manager.control.ReconcileListener;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -259,6 +260,19 @@ public record AutomationService(
                     Optional.empty(),
                     remedy,
                     error.code() == ErrorCode.STORE_UNREACHABLE);
+        }
+    }
+
+    /// Keeps the preflight's result current. A cluster without quorum keeps its last result.
+    public void checkReadiness(StoredClusterState state, Optional<ClusterView> view)
+            throws InterruptedException {
+        if (view.stream().flatMap(last -> last.voters().stream()).noneMatch(MemberView::healthy)) {
+            return;
+        }
+        try (var cluster = open(state)) {
+            jobs.preflight().refresh(cluster);
+        } catch (IOException | OperatorException e) {
+            LOG.atDebug().log("cannot run the preflight of {}", state.name(), e);
         }
     }
 

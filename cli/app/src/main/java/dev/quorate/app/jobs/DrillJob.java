@@ -27,6 +27,7 @@ import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.drill.DrillRunner;
 import dev.quorate.restore.drill.LatestDrill;
+import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
@@ -56,6 +57,7 @@ public final class DrillJob implements Job {
     private final Function<BackupScope, DrillService> services;
     private final ClusterReconciler.Binaries binaries;
     private final AgeIdentities identities;
+    private final ReadinessService readiness;
     private final Semaphore permit = new Semaphore(1);
 
     /// @param identities decrypt encrypted backups
@@ -65,7 +67,9 @@ public final class DrillJob implements Job {
             InstantSource clock,
             Function<BackupScope, DrillService> services,
             ClusterReconciler.Binaries binaries,
-            AgeIdentities identities) {
+            AgeIdentities identities,
+            ReadinessService readiness) {
+        this.readiness = readiness;
         this.services = services;
         this.repositories = repositories;
         this.ports = ports;
@@ -82,7 +86,7 @@ public final class DrillJob implements Job {
                     Remedy.NONE);
         }
         try (var preemption = Preemption.watch(task.cluster().state().locks())) {
-            return runPreemptibly(preemption, () -> drillIfDecryptable(task));
+            return runPreemptibly(preemption, () -> drillAndCheck(task));
         } finally {
             permit.release();
         }
@@ -109,11 +113,23 @@ public final class DrillJob implements Job {
         }
     }
 
-    private static boolean interrupted(Exception problem) {
+    static boolean interrupted(Exception problem) {
         return Thread.currentThread().isInterrupted()
                 || problem instanceof ClosedByInterruptException
                 || (problem instanceof OperatorException known
                         && known.failure() == Failure.INTERRUPTED);
+    }
+
+    /// The preflight comes last, because the drill may install etcd. It never fails the job.
+    private Outcome drillAndCheck(Task task) throws IOException, InterruptedException {
+        Outcome drill = drillIfDecryptable(task);
+        String inPlace =
+                readiness
+                        .checkLatest(task.cluster(), ProgressListener.NONE)
+                        .filter(RestoreReadiness::configured)
+                        .map(result -> "; restore in place: " + result.verdict() + result.details())
+                        .orElse("");
+        return new Outcome(drill.succeeded(), drill.message() + inPlace, drill.remedy());
     }
 
     private Outcome drillIfDecryptable(Task task) throws IOException, InterruptedException {

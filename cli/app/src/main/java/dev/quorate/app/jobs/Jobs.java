@@ -38,6 +38,7 @@ public final class Jobs {
     private final ClusterConnector connector;
     private final StoreOpener stores;
     private final Map<JobType, Job> byType;
+    private final Preflight preflight;
 
     /// Limits concurrent scans. The daemon scans all clusters at startup, and each catalog takes
     /// memory.
@@ -47,7 +48,9 @@ public final class Jobs {
             ManagerState managerState,
             ClusterConnector connector,
             StoreOpener stores,
-            Map<JobType, Job> byType) {
+            Map<JobType, Job> byType,
+            Preflight preflight) {
+        this.preflight = preflight;
         this.managerState = managerState;
         this.connector = connector;
         this.stores = stores;
@@ -59,7 +62,8 @@ public final class Jobs {
             ManagerState managerState,
             ClusterConnector connector,
             StoreOpener stores,
-            DrillJob drill) {
+            DrillJob drill,
+            Preflight preflight) {
         InstantSource clock = connector.clock();
         return new Jobs(
                 managerState,
@@ -75,7 +79,17 @@ public final class Jobs {
                         JobType.DEFRAG,
                         new DefragJob(clock),
                         JobType.DRILL,
-                        drill));
+                        drill),
+                preflight);
+    }
+
+    /// Runs the preflight of an in-place restore, if it is due.
+    public interface Preflight {
+        void refresh(Cluster cluster) throws IOException, InterruptedException;
+    }
+
+    public Preflight preflight() {
+        return preflight;
     }
 
     ScheduleRunner runner(Cluster cluster, JobType type, String user) {

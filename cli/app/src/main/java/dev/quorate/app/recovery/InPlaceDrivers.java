@@ -20,6 +20,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Incarnations;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -64,6 +65,18 @@ public record InPlaceDrivers(
     /// Waits until no other command is changing the cluster, and updates its record from the hosts.
     InPlaceCluster open(Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
+        return connect(cluster, options, progress, /* readData= */ true);
+    }
+
+    /// Like [#open], but leaves the members' data unread, because that may take Jobs.
+    InPlaceCluster openForPreflight(Cluster cluster, Options options, ProgressListener progress)
+            throws IOException, InterruptedException {
+        return connect(cluster, options, progress, /* readData= */ false);
+    }
+
+    private InPlaceCluster connect(
+            Cluster cluster, Options options, ProgressListener progress, boolean readData)
+            throws IOException, InterruptedException {
         cluster.managerState().sharing().requireStoppable(cluster.spec());
         ClusterRecord found = cluster.record();
         changes.awaitReady(cluster, options.timeouts().lock(), progress);
@@ -82,11 +95,13 @@ public record InPlaceDrivers(
         InPlaceDriver driver = chosen.driver();
         InPlaceCluster opened = null;
         try {
-            Set<String> backedUp =
-                    chosen.mayHaveForgotten() ? backedUp(cluster, options) : Set.of();
-            var _ =
-                    DataReplacement.catchUp(
-                            cluster.state(), driver.report(), driver::report, backedUp);
+            if (readData) {
+                Set<String> backedUp =
+                        chosen.mayHaveForgotten() ? backedUp(cluster, options) : Set.of();
+                var _ =
+                        DataReplacement.catchUp(
+                                cluster.state(), driver.report(), driver::report, backedUp);
+            }
             if (cluster.record().state() != State.RESTORING) {
                 InPlaceCluster.refuseIf(IncompleteLifecycle.of(cluster));
             }
@@ -133,8 +148,19 @@ public record InPlaceDrivers(
                         targetOptions(options, progress),
                         cluster.clock(),
                         progress,
-                        id -> openLineage(cluster, id));
+                        id -> openLineage(cluster, id),
+                        () -> backedUpVersion(cluster, options));
         return new Chosen(driver, Optional.empty(), spec, false, false);
+    }
+
+    private Optional<EtcdVersion> backedUpVersion(Cluster cluster, Options options)
+            throws IOException {
+        try (var scope = options.openBackups(repositories, cluster.name())) {
+            return scope.repository()
+                    .catalog()
+                    .newest(scope.requireSigner())
+                    .flatMap(backup -> EtcdVersion.reported(backup.manifest().etcdVersion()));
+        }
     }
 
     private Chosen nodes(

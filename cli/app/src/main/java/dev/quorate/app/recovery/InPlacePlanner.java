@@ -10,6 +10,7 @@ import dev.quorate.app.backup.HistoryChoice;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.host.ClusterBinaries;
+import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -34,8 +35,10 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.manager.state.ClusterRecord.Request;
+import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
+import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.kubeadm.FileReview;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.plan.RestorePoint;
@@ -45,6 +48,7 @@ import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -305,7 +309,7 @@ public final class InPlacePlanner implements Closeable {
 
     private InPlacePlan resumption(DataReport report) throws IOException, InterruptedException {
         ClusterRecord record = cluster.record();
-        requireBinaries(cluster.version());
+
         InPlace last = lastReplacement();
         Phase next = DataReplacementPlanner.next(record.restore(), report, cluster.hasSnapshot());
         boolean installs = next.compareTo(Phase.SWAP) <= 0;
@@ -313,6 +317,7 @@ public final class InPlacePlanner implements Closeable {
                 installs
                         ? record.restore()
                         : DataReplacementPlanner.intact(record.restore(), report);
+        requireToResume(request, report, next);
         var notes =
                 new ArrayList<>(
                         next == Phase.STAGE ? cluster.planFiles(Optional.empty()) : List.of());
@@ -358,7 +363,7 @@ public final class InPlacePlanner implements Closeable {
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version, binaries.installer()));
-        requireBinaries(version);
+        requireToBegin(layout.request(), source);
 
         notes.addAll(cluster.planFiles(Optional.of(dataTime(request, data))));
         if (cluster.restoring()) {
@@ -425,10 +430,68 @@ public final class InPlacePlanner implements Closeable {
         return last.request().equals(request) && samePoint;
     }
 
-    /// Finds or installs the etcd that prepares the data, so that a dry run fails if the restore
-    /// would.
-    private void requireBinaries(EtcdVersion version) throws IOException, InterruptedException {
-        var _ = binaries.of(cluster.handle(), version, cluster.progress());
+    private RestorePreflight preflight() {
+        return new RestorePreflight(
+                cluster.handle(),
+                cluster.spec(),
+                binaries,
+                RestorePreflight.Depth.FULL,
+                cluster.progress());
+    }
+
+    /// Runs the preflight. A database that has filled its disk with history is far smaller once it
+    /// is restored, so a lack of space counts only for the true size.
+    private void requireToBegin(Intent.Restore request, RestoreService.Plan source)
+            throws IOException, InterruptedException {
+        RestorePreflight preflight = preflight();
+        RestorePlan plan = restorePlan(source);
+        InPlaceDriver driver = cluster.driver();
+        try {
+            preflight.require(
+                    preflight.toBegin(driver, request, plan, SnapshotRebuilder.bytesMax(plan)));
+        } catch (OperatorException refused) {
+            if (refused.code() != ErrorCode.SCRATCH_SPACE) {
+                throw refused;
+            }
+            preflight.require(preflight.toBegin(driver, request, plan, measureDatabase(source)));
+        }
+    }
+
+    private long measureDatabase(RestoreService.Plan source)
+            throws IOException, InterruptedException {
+        var scratch = ScratchDirectory.at(cluster.handle().state().scratch());
+        Path file = scratch.newFile();
+        try (var transfer = cluster.progress().transfer()) {
+            var _ = rebuilder(source).writeTo(file, scratch, scratch, transfer);
+            return Files.size(file);
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    SnapshotRebuilder rebuilder(RestoreService.Plan source) throws IOException {
+        RestorePlan plan = restorePlan(source);
+        return new SnapshotRebuilder(
+                source.sources().source(plan.point().target()), plan, cluster.handle().clock());
+    }
+
+    /// Runs the part of the preflight that the remaining phases need.
+    private void requireToResume(Intent.Restore request, DataReport report, Phase next)
+            throws IOException, InterruptedException {
+        RestorePreflight preflight = preflight();
+        if (next.compareTo(Phase.SWAP) > 0) {
+            preflight.require(List.of(preflight.etcd(cluster.version())));
+            return;
+        }
+        var needed =
+                new ArrayList<>(preflight.toInstall(cluster.driver(), request, cluster.version()));
+        if (next == Phase.STAGE) {
+            long bytes = Files.size(cluster.handle().state().snapshot(request.incarnation()));
+            needed.add(
+                    cluster.driver()
+                            .space(report.unstaged(request), DiskSpaceCheck.memberBytes(bytes)));
+        }
+        preflight.require(needed);
     }
 
     /// Returns the highest revision that this manager has archived or backed up, or 0.

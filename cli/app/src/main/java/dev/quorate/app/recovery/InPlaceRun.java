@@ -12,7 +12,6 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
-import dev.quorate.app.restore.RestoreFacts;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
@@ -39,7 +38,6 @@ import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.ScratchSnapshot;
-import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.plan.RestoreChain;
@@ -189,17 +187,13 @@ public final class InPlaceRun {
 
     private void buildSnapshot(ScratchSnapshot source, Work work)
             throws IOException, InterruptedException {
-        RestorePlan restore = work.restore();
-        RestoreFacts backups = work.source().sources();
+
         List<HostSpec> hosts =
                 work.members().stream()
                         .flatMap(member -> cluster.spec().host(member.host()).stream())
                         .toList();
         try (var transfer = progress.transfer()) {
-            var rebuilder =
-                    new SnapshotRebuilder(
-                            backups.source(restore.point().target()), restore, handle.clock());
-            source.build(rebuilder, hosts, transfer);
+            source.build(planner.rebuilder(work.source()), hosts, transfer);
         }
     }
 

@@ -8,12 +8,15 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.InPlacePlanner.Options;
+import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.DiskSpaceCheck;
+import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.manager.replace.Prerequisite;
+import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.FileReview;
 
@@ -46,20 +49,15 @@ public record InPlaceService(
         return new InPlaceRun(planner, planner.registry(), repositories, binaries, tool);
     }
 
-    /// Checks the preconditions of an in-place restore on the hosts, and changes nothing on them.
+    /// Runs the preflight without planning a restore.
     ///
-    /// @param bytes the size of the database
-    /// @return false if the cluster has no hosts on which Quorate could restore it
-    /// @throws OperatorException with the refusal that the restore would meet
-    public boolean check(Cluster cluster, long bytes, Caller caller, ProgressListener progress)
+    /// @param backup the restore point; its version is replaced by that of the members
+    /// @throws OperatorException if the members cannot be placed, so that the hosts cannot be
+    ///   checked
+    public void preflight(RestorePreflight preflight, RestorePlan backup, Checks checks)
             throws IOException, InterruptedException {
-        var spec = cluster.spec();
-        if (cluster.record().state() != State.ACTIVE
-                || spec.accessibleHosts().isEmpty()
-                || !cluster.can(Capability.REPLACE_DATA)) {
-            return false;
-        }
-        String command = "restore run -c %s --latest --in-place".formatted(spec.name());
+        Cluster cluster = preflight.cluster();
+        String command = "restore run -c %s --latest --in-place".formatted(cluster.name());
         var options =
                 new Options(
                         Optional.empty(),
@@ -71,13 +69,18 @@ public record InPlaceService(
                         Optional.empty(),
                         command,
                         command,
-                        caller,
+                        Caller.of(targets.variables()),
                         new Timeouts(Duration.ZERO, Duration.ZERO));
-        var opened = targets.open(cluster, options, progress);
-        for (var member :
-                opened.layout(opened.version(), clusters.registry()).request().placements()) {
-            opened.driver().requireSpace(member.host(), DiskSpaceCheck.bytesFor(bytes, 1) - bytes);
+        InPlaceCluster opened = targets.openForPreflight(cluster, options, preflight.progress());
+        try (InPlaceDriver driver = opened.driver()) {
+            RestorePlan plan = backup.inPlaceOf(opened.version());
+            Intent.Restore request = opened.layout(plan.version(), clusters.registry()).request();
+            checks.run(preflight.toBegin(driver, request, plan, SnapshotRebuilder.bytesMax(plan)));
         }
-        return true;
+    }
+
+    /// Runs checks while the driver is open.
+    public interface Checks {
+        void run(List<Prerequisite> prerequisites) throws InterruptedException;
     }
 }

@@ -58,13 +58,14 @@ public record DrillService(
                 new RebuildOptions(
                         RevisionBump.beyond(sources.highestRevision()),
                         false,
-                        version(RestorePlanner.backupVersion(point).runnable()));
+                        version(RestorePlan.backupVersion(point).runnable()));
         // A drill must report corruption, not work around it.
         return new Plan(new RestorePlan(point, options), sources.source(target).withoutFallback());
     }
 
-    /// Returns the version that drills a backup. The image has one release and may be unable to
-    /// download another, and etcd starts on the data of the previous minor version.
+    /// Returns the version that drills a backup. The image may be unable to download a release, and
+    /// etcd starts on the data of the previous minor version. The preflight reports the missing
+    /// release.
     private EtcdVersion version(EtcdVersion backup) throws IOException, InterruptedException {
         if (!machine.container() || EtcdReleases.on(machine).findMinor(backup).isPresent()) {
             return backup;

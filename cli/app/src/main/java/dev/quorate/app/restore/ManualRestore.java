@@ -8,13 +8,12 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.restore.external.ExternalSteps;
 
 import java.io.IOException;
-import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /// The answer to `restore run --in-place` for an external cluster that Quorate cannot restore in
 /// place.
@@ -39,25 +38,12 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                             .formatted(name, external.installation().label());
             return Optional.of(after(refusal(problem, Remedy.NONE), cluster, restoreCommand, now));
         }
-        var nodes =
-                cluster.knownMembers().members().stream()
-                        .flatMap(member -> member.peerUrls().stream().limit(1))
-                        .map(url -> URI.create(url).getHost())
-                        .collect(Collectors.joining(","));
+
         var refusal =
                 refusal(
                         "cannot restore cluster \"%s\" in place: it is adopted (%s), and its spec lists no hosts"
                                 .formatted(name, external.installation().label()),
-                        Subcommand.CLUSTER_ADOPT
-                                .on(name)
-                                .with(
-                                        "--ssh",
-                                        nodes.isEmpty()
-                                                ? external.endpoints().getFirst().getHost()
-                                                : nodes)
-                                .comment(
-                                        "adds the hosts while etcd responds; USER@HOST selects"
-                                                + " another login")
+                        ExternalSteps.addHosts(cluster)
                                 .then(
                                         Subcommand.CLUSTER_APPLY
                                                 .on(name)

@@ -4,7 +4,6 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
-import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -45,16 +44,14 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
 
     RestorePlan plan(RestoreFacts sources, RestorePoint point) throws IOException {
         var bump = request.bump(sources.highestRevision());
-        // An in-place restore may have to work while the cluster is down and cannot change its
-        // version first.
-        var inPlace = request.destination() instanceof RestoreRequest.InPlace;
-        var version =
-                request.version()
-                        .filter(wanted ->
-                                !inPlace || wanted.canStartOnDataFrom(backupVersion(point)))
-                        .orElse(backupVersion(point).runnable());
-        VersionCompatibility.check(backupVersion(point), version);
-        return new RestorePlan(point, new RebuildOptions(bump, request.keepHistory(), version));
+        EtcdVersion backup = RestorePlan.backupVersion(point);
+        EtcdVersion wanted = request.version().orElse(backup.runnable());
+        var plan = new RestorePlan(point, new RebuildOptions(bump, request.keepHistory(), wanted));
+        if (request.destination() instanceof RestoreRequest.InPlace) {
+            plan = plan.inPlaceOf(wanted);
+        }
+        VersionCompatibility.check(backup, plan.version());
+        return plan;
     }
 
     /// Plans from the checkpoint of an interrupted restore, which stays valid even if the archive
@@ -101,14 +98,5 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
         return new RestorePlan(
                 plan.point(),
                 new RebuildOptions(options.bump(), options.historyKept(), spec.version()));
-    }
-
-    static EtcdVersion backupVersion(RestorePoint point) {
-        if (point.lineage().imported()) {
-            return ForeignSnapshot.release(point.chain().base().manifest().etcdVersion())
-                    .orElseThrow();
-        }
-        var reported = point.chain().base().manifest().etcdVersion();
-        return EtcdVersion.reported(reported).orElseGet(() -> EtcdVersion.parse(reported));
     }
 }

@@ -190,6 +190,17 @@ public record RestoreService(
                     file + " already exists",
                     Remedy.check("choose another file name, or move the existing file"));
         }
+        Path parent = Objects.requireNonNull(file.getParent());
+        if (!Files.isDirectory(parent)) {
+            throw ErrorCode.USAGE.error(
+                    "directory %s does not exist".formatted(parent),
+                    Remedy.shell("mkdir -p").with(parent.toString()));
+        }
+        if (!Files.isWritable(parent)) {
+            throw ErrorCode.IO_ERROR.error(
+                    "directory %s is not writable".formatted(parent),
+                    Remedy.check("choose a file in another directory"));
+        }
         // The run first removes the files that a killed run has left there.
         if (!Files.exists(stagingDirectory(file))) {
             RestorePlan restore = plan.preview().inputs().plan();
@@ -225,6 +236,7 @@ public record RestoreService(
             Restorer.requireSpace(plan, spec, clusters.stateRoot());
         }
         clusters.checkSharing(spec, progress);
+        installer.verify(installer.binaries(spec.version(), progress));
         new ServerCheck(clusters, installer, new Servers(spec, cluster.specFile().orElse(null)))
                 .requireForNewCluster(progress);
         var preview =
@@ -366,12 +378,7 @@ public record RestoreService(
     /// killed one.
     private RestoreResult restoreFile(Plan planned, Path file, ProgressListener progress)
             throws IOException, InterruptedException {
-        var parent = Objects.requireNonNull(file.getParent());
-        if (!Files.isDirectory(parent)) {
-            throw ErrorCode.USAGE.error(
-                    "directory %s does not exist".formatted(parent),
-                    Remedy.shell("mkdir -p").with(parent.toString()));
-        }
+
         var plan = planned.preview().inputs().plan();
         var sources = planned.sources();
         var staging = ScratchDirectory.at(stagingDirectory(file));

@@ -58,7 +58,7 @@ record RestoredSpec(
                             "use --as %s, or change metadata.name in the file"
                                     .formatted(spec.name())));
         }
-        VersionCompatibility.check(RestorePlanner.backupVersion(plan.point()), spec.version());
+        VersionCompatibility.check(RestorePlan.backupVersion(plan.point()), spec.version());
         return spec;
     }
 
@@ -73,7 +73,7 @@ record RestoredSpec(
                     encryption.map(Manifest.Encryption::recipients).orElse(List.of()));
         }
         var spec = generated.inheriting(source.get());
-        if (version.minor() == RestorePlanner.backupVersion(plan.point()).minor()
+        if (version.minor() == RestorePlan.backupVersion(plan.point()).minor()
                 && source.get().desiredVersion().stream()
                         .allMatch(old -> old.minor() == version.minor())) {
             return spec;

@@ -35,6 +35,7 @@ import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.LatestDrill;
+import dev.quorate.restore.drill.RestoreReadiness;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -157,6 +158,7 @@ public record FactReader(
                         archiving,
                         List.copyOf(new ScheduleRecords(state).schedules(spec)),
                         LatestDrill.read(state),
+                        RestoreReadiness.read(state),
                         secondary(state, spec, start),
                         end)
                 .asOf(start);

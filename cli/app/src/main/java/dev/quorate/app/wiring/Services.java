@@ -35,6 +35,7 @@ import dev.quorate.app.host.Servers;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.jobs.DrillJob;
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.jobs.ReadinessService;
 import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.maintenance.DefragService;
 import dev.quorate.app.maintenance.LoadTestService;
@@ -235,7 +236,14 @@ public final class Services {
                 ports.connector(),
                 ports.stores(),
                 new DrillJob(
-                        repositories(), freePorts(), clock(), this::drills, binaries, identities));
+                        repositories(),
+                        freePorts(),
+                        clock(),
+                        this::drills,
+                        binaries,
+                        identities,
+                        readiness()),
+                readiness()::refresh);
     }
 
     public KeyRestoreService keyRestores(BackupScope scope) {
@@ -300,6 +308,11 @@ public final class Services {
             Cluster cluster, InPlacePlanner planner, ProgressListener progress) {
         var starter = new QuorumStarter(changes(), members(), cluster, planner.nodes(), progress);
         return new QuorumRecovery(planner, starter);
+    }
+
+    public ReadinessService readiness() {
+        return new ReadinessService(
+                inPlace(), repositories(), this::restores, clusterBinaries(), variables);
     }
 
     public RestoreService restores(BackupScope scope) {

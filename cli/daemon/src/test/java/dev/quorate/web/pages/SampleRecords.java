@@ -96,6 +96,7 @@ final class SampleRecords {
                         List.of(),
                         Optional.of(drill),
                         Optional.empty(),
+                        Optional.empty(),
                         NOW);
         var status =
                 new ClusterStatus(

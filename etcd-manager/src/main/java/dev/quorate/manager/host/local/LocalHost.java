@@ -20,6 +20,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /// Implements [Host] for this machine. Members are separate processes that outlive the manager.
 public final class LocalHost implements Hosts {
@@ -251,6 +253,18 @@ public final class LocalHost implements Hosts {
         return quarantine
                 .quarantine(claimed(host), reason)
                 .map(path -> new HostPath(path.toString()));
+    }
+
+    @Override
+    public RestoreSite inspectForRestore(HostSpec host, EtcdVersion version) throws IOException {
+        Path data = host.localDataDir();
+        Optional<String> obstacle =
+                Stream.of(data, data.resolve("member"))
+                        .filter(directory ->
+                                Files.exists(directory) && !Files.isWritable(directory))
+                        .findFirst()
+                        .map(directory -> directory + " is not writable");
+        return new RestoreSite(Optional.empty(), 0, obstacle);
     }
 
     @Override

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Reads and changes etcd's data on a node of an external cluster, by running the functions of
 /// `node.sh` and of the installation's script. Every call can be repeated.
@@ -136,8 +137,29 @@ public record ExternalNode(
         return !inspect("in_use").isEmpty();
     }
 
-    public long freeBytes() throws IOException, InterruptedException {
-        return Long.parseLong(inspect("free_bytes"));
+    /// Returns the room for restored data, including that of data which is already staged.
+    public long stagingBytes() throws IOException, InterruptedException {
+        return Long.parseLong(check(List.of("staging_bytes")));
+    }
+
+    /// Refuses if the data could not be replaced, or etcd could not be stopped and started.
+    ///
+    /// @param files the files that etcd needs to start
+    public void preflight(String etcd, List<String> files)
+            throws IOException, InterruptedException {
+        var _ = check(Stream.concat(Stream.of("preflight", etcd), files.stream()).toList());
+    }
+
+    private String check(List<String> call) throws IOException, InterruptedException {
+        try {
+            return call("restore", call.toArray(String[]::new));
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.HOST_COMMAND_FAILED) {
+                throw failed;
+            }
+            throw failed.withRemedy(
+                    Remedy.check("correct this on node " + host.name()).then(Remedy.RETRY));
+        }
     }
 
     /// Uploads and verifies a `member` directory, in place of any that was staged before.

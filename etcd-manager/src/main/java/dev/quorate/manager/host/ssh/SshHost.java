@@ -318,6 +318,19 @@ public final class SshHost implements Hosts {
     }
 
     @Override
+    public RestoreSite inspectForRestore(HostSpec host, EtcdVersion version) throws IOException {
+        List<String> lines =
+                read(host, READ_MAX, "preflight", ServerLayout.binaries(version)).lines().toList();
+        if (lines.size() < 2 || !lines.get(1).matches("\\d{1,18}")) {
+            throw unreadable(host, "the output of the script is malformed");
+        }
+        return new RestoreSite(
+                Optional.of(Platform.of("linux", lines.get(0))),
+                Long.parseLong(lines.get(1)),
+                lines.stream().skip(2).findFirst().map(Text::printable));
+    }
+
+    @Override
     public void stageData(HostSpec host, Path preparedMember) throws IOException {
         move(host, preparedMember, "upload restored data", "stage_data");
     }

@@ -5,6 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.data.DataCheck;
 import dev.quorate.manager.observe.data.DataDiagnosis;
@@ -164,6 +165,11 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     /// Returns a stamp that changes with the record.
     public StateStamp recordStamp() throws IOException {
         return recordFile().stamp();
+    }
+
+    /// Returns a digest of the stored spec, which is the same on every machine.
+    public String specDigest() throws IOException {
+        return Sha256.ofBytes(Files.readAllBytes(specFile())).hex();
     }
 
     /// Returns a stamp that changes with the spec.

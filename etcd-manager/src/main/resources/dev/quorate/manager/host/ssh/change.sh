@@ -121,8 +121,6 @@ move_into_place() {
     install_member "$1" "$data"
 }
 
-staged=$data/.staged-$cluster
-
 # stage_data CHECKSUMS. Receives restored data while the old member is still running.
 stage_data() {
     discard_staged

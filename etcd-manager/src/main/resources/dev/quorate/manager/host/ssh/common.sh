@@ -14,6 +14,7 @@ enabled=/etc/systemd/system/multi-user.target.wants/$unit
 config=/etc/quorate-etcd/$cluster
 state=/var/lib/quorate-etcd/$cluster
 record=$state/guard/identity.json
+staged=$data/.staged-$cluster
 token_link=$state/claim.$cluster_uid
 
 # fail ERROR_CODE MESSAGE

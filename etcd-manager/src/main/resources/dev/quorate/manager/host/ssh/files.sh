@@ -77,6 +77,53 @@ owner_of() {
     inside "$1" stat -c %u:%g .
 }
 
+# nearest DIRECTORY. Prints the directory, or else the closest one above it that exists.
+nearest() {
+    existing=$1
+    while [ ! -d "$existing/" ]; do existing=${existing%/*}; done
+    echo "$existing/"
+}
+
+# require_writable DIRECTORY... A directory that does not exist yet needs a writable parent.
+require_writable() {
+    local directory
+    for directory; do
+        [ -w "$(nearest "$directory")" ] || refuse "$directory is not writable for user $(id -u)"
+    done
+}
+
+# require_small_files DIRECTORY... Refuses unless a unit or a manifest can be written there.
+require_small_files() {
+    local directory
+    require_writable "$@"
+    for directory; do
+        case $(stat -f -c %f/%b "$(nearest "$directory")") in 0/[1-9]*) refuse "the disk of $directory is full" ;; esac
+    done
+}
+
+# Refuses unless the programs that stage and swap data are installed.
+require_programs() {
+    local program
+    for program in tar gzip sha256sum flock find sync; do
+        command -v $program >/dev/null || refuse "$program is not installed"
+    done
+}
+
+# used_bytes PATH... Counts those that exist.
+used_bytes() {
+    du -csxB 1 "$@" 2>/dev/null | tail -n 1 | cut -f 1
+}
+
+# require_log_space DATA_DIRECTORY LOG_PARENT [LEFTOVER_BYTES]. On a disk of its own, the new log takes 64 MB, and the
+# etcd that still runs there exits if it cannot allocate as much again.
+require_log_space() {
+    local disk
+    disk=$(nearest "$2")
+    [ "$(stat -c %d "$disk")" = "$(stat -c %d "$(nearest "$1")")" ] ||
+        [ $(($(stat -f -c '%a * %S' "$disk") + ${3:-0})) -ge $((128 << 20)) ] ||
+        refuse "not enough space in $2: the restored log and etcd need 128 MiB"
+}
+
 # move SOURCE TARGET. Renames durably. Both must be on one file system, because a copy could follow links.
 move() (
     enter "${1%/*}"
@@ -169,10 +216,7 @@ stage_member() (
 stage_log() (
     exec 6<member
     enter_new "$1.partial"
-    # The new log takes 64 MB, and the etcd that still runs there exits if it cannot allocate as much again.
-    if [ "$(stat -c %d .)" != "$(stat -c %d /proc/self/fd/6/)" ] && [ $(($(stat -f -c '%a * %S' .))) -lt $((128 << 20)) ]; then
-        refuse "not enough space in ${1%/*}: the restored log and etcd need 128 MiB"
-    fi
+    require_log_space /proc/self/fd/6 "${1%/*}"
     mv -T /proc/self/fd/6/wal wal
     find . /proc/self/fd/6/ -exec sync {} +
     move "$1.partial/wal" "$1"

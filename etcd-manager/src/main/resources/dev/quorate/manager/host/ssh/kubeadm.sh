@@ -51,6 +51,10 @@ etcd_processes() {
     processes etcd "--initial-advertise-peer-urls=$1"
 }
 
+require_stoppable() {
+    require_small_files "$manifests" "$stopped"
+}
+
 # remove_pods COMPONENT... A restarted kubelet has never seen these pods, so it cannot start their containers again.
 # Other containers keep running.
 remove_pods() {

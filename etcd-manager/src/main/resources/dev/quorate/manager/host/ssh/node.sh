@@ -1,7 +1,7 @@
 # The functions that ExternalNode runs on any node of an adopted cluster. The script of the installation follows, and
-# defines enabled, running and stop_etcd. The arguments are etcd's data directory, its separate log directory and the
-# owner of both (each may be empty), and a function with its arguments. Each function can be interrupted at any point
-# and run again.
+# defines enabled, running, require_stoppable and stop_etcd. The arguments are etcd's data directory, its separate log
+# directory and the owner of both (each may be empty), and a function with its arguments. Each function can be
+# interrupted at any point and run again.
 # shellcheck disable=SC2154 # ExternalNode.java sets the token.
 set -eu
 umask 077
@@ -10,7 +10,7 @@ shift 3
 
 # Every function counts as a change unless it is listed here.
 case $1 in
-    read_file | wal_head | contents | in_use | facts | free_bytes | copy_data | recorded_token | uname) ;;
+    read_file | wal_head | contents | in_use | facts | staging_bytes | preflight | copy_data | recorded_token | uname) ;;
     list_manifests | readiness | pack_files | pack_standard_files | describe | other_files | version) ;;
     activity | immovable | inspect_member | member_log | certificate | membership_owner) ;;
     *)
@@ -73,16 +73,30 @@ progress() {
     write_mark "$data/member/quorate-progress" "$1"
 }
 
-# nearest DIRECTORY. Prints the directory, or else the closest one above it that exists.
-nearest() {
-    existing=$1
-    while [ ! -d "$existing/" ]; do existing=${existing%/*}; done
-    echo "$existing/"
-}
-
 # free_bytes [DIRECTORY]
 free_bytes() {
     echo $(($(stat -f -c '%a * %S' "$(nearest "${1:-$data}")")))
+}
+
+# Prints the room for restored data. Staging first deletes what an interrupted run has left.
+staging_bytes() {
+    [ -z "$wal" ] || require_log_space "$data" "${wal%/*}" "$(used_bytes "$wal".quorate-staged-*)"
+    echo $(($(free_bytes) + $(used_bytes "$data"/quorate-staged-*)))
+}
+
+# preflight ETCD FILE... Refuses if a later step of a restore would fail. etcd needs the files to start.
+preflight() {
+    facts "$1" >/dev/null
+    require_programs
+    require_writable "$data" "$data/member" /run
+    [ -z "$wal" ] || require_writable "${wal%/*}" "$wal"
+    [ "${token%%:*}" = 0 ] || require_writable "${token_link%/*}"
+    require_stoppable "$1"
+    shift
+    for file; do
+        # A unit may create its files in /run when it starts.
+        [ -e "$file" ] || [ "${file#/run/}" != "$file" ] || refuse "$file is missing, so etcd would not start again"
+    done
 }
 
 discard() {

@@ -74,6 +74,19 @@ binaries() {
     sha256sum "$1"/*/etcd* 2>/dev/null || true
 }
 
+# preflight BINARIES. Prints the architecture, the bytes that an interrupted restore has left, and the reason why a
+# restore would fail, if there is one.
+preflight() {
+    uname -m
+    used_bytes "$staged" "$data/.incoming-$cluster".*
+    (
+        require_programs
+        require_writable "$data" "$data/member"
+        require_small_files "$state" "$config" "${unit_file%/*}"
+        [ -d "$1" ] || require_small_files "$1"
+    ) 2>&1 || true
+}
+
 as_etcd() {
     setpriv --reuid="$user" --regid="$(id -g "$user")" --clear-groups --no-new-privs "$@"
 }

@@ -62,6 +62,15 @@ running() {
     [ ! -e "$(block "$1")" ] || ! property "$1" DropInPaths | grep -qF "$(block "$1")" || active "$1"
 }
 
+# require_stoppable UNIT
+require_stoppable() {
+    file=$(block "$1")
+    require_small_files "${file%/*}"
+    for setting in RefuseManualStop RefuseManualStart; do
+        [ "$(property "$1" $setting)" != yes ] || refuse "$1 has $setting=yes"
+    done
+}
+
 # stop_etcd UNIT. Units that require etcd, such as Patroni's, keep running.
 stop_etcd() {
     file=$(block "$1")

@@ -14,6 +14,7 @@ import dev.quorate.backup.status.RepositorySummary.Window;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.drill.LatestDrill;
+import dev.quorate.restore.drill.RestoreReadiness;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -39,6 +40,7 @@ public record BackupStatus(
         boolean archiving,
         List<Schedule> schedules,
         Optional<LatestDrill> drill,
+        Optional<RestoreReadiness> readiness,
         Optional<SecondaryReport> secondary,
         Instant now) {
     /// The JSON form of the status.
@@ -50,6 +52,7 @@ public record BackupStatus(
             Optional<Instant> nextSnapshot,
             Optional<DrillReport> lastDrill,
             Optional<Instant> nextDrill,
+            Optional<ReadinessReport> restoreInPlace,
             boolean archiving,
             Optional<Long> archivedRevision,
             Duration rpoSeconds,
@@ -59,6 +62,24 @@ public record BackupStatus(
             Optional<Instant> windowEnd,
             List<MissingRange> gaps,
             Optional<SecondaryReport> secondary) {}
+
+    record ReadinessReport(
+            Instant at,
+            long ageSeconds,
+            boolean ready,
+            boolean configured,
+            List<String> missing,
+            List<String> notChecked) {
+        static ReadinessReport of(RestoreReadiness last, Instant now) {
+            return new ReadinessReport(
+                    last.at(),
+                    Duration.between(last.at(), now).toSeconds(),
+                    last.ready(),
+                    last.configured(),
+                    last.missing().stream().map(RestoreReadiness.Missing::problem).toList(),
+                    last.notChecked());
+        }
+    }
 
     record DrillReport(
             Instant at,
@@ -99,6 +120,7 @@ public record BackupStatus(
                 archiving,
                 schedules,
                 drill,
+                readiness,
                 secondary,
                 time);
     }
@@ -267,6 +289,7 @@ public record BackupStatus(
                                 duration(last),
                                 last.revision())),
                 nextRun(JobType.DRILL),
+                readiness.map(last -> ReadinessReport.of(last, now)),
                 archiving(),
                 archivedRevision(),
                 rpo(),

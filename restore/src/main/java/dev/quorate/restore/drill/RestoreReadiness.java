@@ -1,0 +1,96 @@
+package dev.quorate.restore.drill;
+
+import dev.quorate.Remedy;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The result of the last preflight of an in-place restore, kept in the state directory for status.
+/// It never affects a cluster's health.
+///
+/// @param spec the digest of the spec that was checked. A result for another spec is ignored.
+/// @param configured false for an installation that only backs up. The first entry of `missing`
+///   then says why Quorate cannot restore it in place.
+/// @param notChecked the checks that were left out, because they are not read-only
+public record RestoreReadiness(
+        int format,
+        Instant at,
+        String spec,
+        boolean configured,
+        List<Missing> missing,
+        List<String> notChecked) {
+    public static final int FORMAT = 1;
+
+    public RestoreReadiness {
+        missing = List.copyOf(missing);
+        notChecked = List.copyOf(notChecked);
+    }
+
+    /// A prerequisite that is not met.
+    ///
+    /// @param readOnly whether a read-only check has found it
+    public record Missing(String problem, Remedy next, boolean readOnly) {}
+
+    public boolean ready() {
+        return missing.isEmpty();
+    }
+
+    /// Returns `ready`, `not ready` or `not set up`.
+    public String verdict() {
+        if (!configured) {
+            return "not set up";
+        }
+        return ready() ? "ready" : "not ready";
+    }
+
+    /// Returns the text that follows the verdict: the missing prerequisites and the checks left
+    /// out.
+    public String details() {
+        String text = "";
+        if (!ready()) {
+            text =
+                    missing.stream()
+                            .map(Missing::problem)
+                            .collect(Collectors.joining("; ", ": ", ""));
+        }
+        if (!notChecked.isEmpty()) {
+            text += "; only a manual drill checks " + String.join(", ", notChecked);
+        }
+        return text;
+    }
+
+    /// Adds the earlier findings of the checks that a read-only preflight cannot repeat.
+    public RestoreReadiness keepingUnchecked(RestoreReadiness earlier) {
+        Stream<Missing> unchecked = earlier.missing.stream().filter(found -> !found.readOnly());
+        return new RestoreReadiness(
+                format,
+                at,
+                spec,
+                configured,
+                Stream.concat(missing.stream(), unchecked).toList(),
+                notChecked);
+    }
+
+    public void write(StoredClusterState state) throws IOException {
+        file(state).write(this);
+    }
+
+    /// Reads the result for the current spec.
+    public static Optional<RestoreReadiness> read(StoredClusterState state) throws IOException {
+        Optional<RestoreReadiness> last = file(state).readIfValid();
+        if (last.isPresent() && !last.get().spec.equals(state.specDigest())) {
+            return Optional.empty();
+        }
+        return last;
+    }
+
+    private static StateRecord<RestoreReadiness> file(StoredClusterState state) {
+        return state.record("preflight.json", RestoreReadiness.class);
+    }
+}
