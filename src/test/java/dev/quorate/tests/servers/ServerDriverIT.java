@@ -4,7 +4,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.replace.InPlaceDriver;
-import dev.quorate.restore.simulation.ManagedCluster;
+import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
 import dev.quorate.tests.restores.InPlaceDriverContract;
