@@ -14,6 +14,7 @@ import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
@@ -46,7 +47,12 @@ public record Restorer(
     public record Tools(
             BiFunction<EtcdBinaries, Path, RestoredData> writer,
             BiFunction<String, RebuildResult, RestoreVerifier> verifier) {
-        static final Tools OFFICIAL = new Tools(EtcdutlRestore::new, RestoreVerifier::new);
+        static final Tools OFFICIAL =
+                new Tools(
+                        (binaries, file) ->
+                                EtcdutlRestore.forSnapshot(
+                                        binaries, file, /* justVerified= */ true),
+                        RestoreVerifier::new);
     }
 
     public Restorer(RestoreRepository source, RestorePlan plan, InstantSource clock) {
@@ -87,6 +93,13 @@ public record Restorer(
             var rebuilding = new SnapshotRebuilder(parts, plan, clock);
             var file = scratch.newFile();
             var tool = tools.writer().apply(binaries, file);
+            // A resumed restore may have installed some members, so it leaves the choice to the
+            // planner.
+            StagedMembers staged =
+                    cluster.context()
+                            .staging(tool, cluster.managedSpec(), lock)
+                            .atFirstStep(
+                                    cluster.state().journal().hasSteps() ? List.of() : placements);
             // Files left by a killed run must not count against the free space.
             cleanUp(tool, cluster.managedSpec(), placements);
             requireSpace(plan, cluster.managedSpec(), scratch.directory());
@@ -110,7 +123,7 @@ public record Restorer(
                                         timeout),
                                 lock,
                                 binaries,
-                                Optional.of(tool),
+                                Optional.of(staged),
                                 steps);
                 var started = clock.instant();
                 var source = plan.point().chain().base().manifest().clusterId();

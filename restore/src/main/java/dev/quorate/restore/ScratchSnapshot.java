@@ -23,6 +23,7 @@ import dev.quorate.restore.verify.RestoreVerifier;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.annotation.Target;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -85,7 +86,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     }
 
     private RestoredData tool() {
-        return tool.forSnapshot(binaries, file);
+        return tool.forSnapshot(binaries, file, rebuilt.isPresent());
     }
 
     @Override
@@ -102,6 +103,12 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException {
         return tool().prepare(member, peers, incarnation, near);
+    }
+
+    @Override
+    public List<Path> prepareAll(List<Target> targets, List<Peer> peers, String incarnation)
+            throws IOException, InterruptedException {
+        return tool().prepareAll(targets, peers, incarnation);
     }
 
     @Override

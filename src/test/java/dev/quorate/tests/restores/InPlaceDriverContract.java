@@ -156,7 +156,12 @@ public abstract class InPlaceDriverContract {
             var incarnation =
                     Incarnations.after(
                             old, services.clusters().registry().incarnation("prod"), Instant.now());
-            var request = target.plan(incarnation, target.version()).request();
+            var request =
+                    target.plan(
+                                    incarnation,
+                                    target.version(),
+                                    cluster.observe(Cluster.PROBE_TIMEOUT))
+                            .request();
             Files.copy(
                     file, cluster.state().scratch().resolve(cluster.state().snapshot(incarnation)));
             cluster.state()
@@ -182,7 +187,7 @@ public abstract class InPlaceDriverContract {
                                     EtcdReleases.on(services.machine())
                                             .findMinor(target.version())
                                             .orElseThrow(),
-                                    EtcdutlRestore::new)) {
+                                    EtcdutlRestore::forSnapshot)) {
                 stagesAndDiscardsWhileOldMembersRun(target, request, source, lock, old);
                 advancesThroughThePhases(target, request, source, lock);
             }

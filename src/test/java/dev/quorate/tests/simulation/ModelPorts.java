@@ -75,7 +75,7 @@ final class ModelPorts {
                 root -> new ManagerState(root, new ModelState(new FileStateStore(root), program)),
                 (address, settings) -> new Store(Stores.open(address, settings)),
                 new Installer(),
-                (_, snapshot) -> new Etcdutl(snapshot),
+                (_, snapshot, _) -> new Etcdutl(snapshot),
                 () -> deployment.starved,
                 deployment.random);
     }

@@ -6,16 +6,32 @@ import dev.quorate.manager.spec.HostSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// Builds the data directories for a restore with etcd's own tool, one member at a time.
+/// Builds the data directories for a restore with etcd's own tool.
 public interface RestoredData {
     /// @param peers all initial members, including `member`
     /// @param incarnation the new cluster's token
     /// @return a directory that contains `member/`, on the same file system as `near` if possible
     Path prepare(String member, List<Peer> peers, String incarnation, Path near)
             throws IOException, InterruptedException;
+
+    /// A member whose data is prepared.
+    ///
+    /// @param uploaded whether the files are only read and deleted, so that members may share them
+    record Target(String member, Path near, boolean uploaded) {}
+
+    /// Like [#prepare], for several members. Returns their directories in the same order.
+    default List<Path> prepareAll(List<Target> targets, List<Peer> peers, String incarnation)
+            throws IOException, InterruptedException {
+        var directories = new ArrayList<Path>();
+        for (Target target : targets) {
+            directories.add(prepare(target.member(), peers, incarnation, target.near()));
+        }
+        return directories;
+    }
 
     /// Returns the directory on this machine in which to prepare the data of a host's member.
     default Path workDirectory(HostSpec host) throws IOException {

@@ -16,6 +16,7 @@ import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.apply.StepExecutor;
 import dev.quorate.manager.apply.StepRunner;
 import dev.quorate.manager.control.Cluster.Request;
@@ -153,6 +154,11 @@ public record ClusterContext(
         return intent instanceof Intent.Rollout rollout && rollout.upgrade()
                 ? observer.withClusterVersion(view, ProbeTimeout.NORMAL)
                 : view;
+    }
+
+    /// Returns a way to stage the data of all members at once.
+    public StagedMembers staging(RestoredData tool, ManagedSpec spec, HeldLock lock) {
+        return new StagedMembers(tool, spec, hosts.fenced(lock), fanOut);
     }
 
     MemberVersions memberVersions() throws IOException {

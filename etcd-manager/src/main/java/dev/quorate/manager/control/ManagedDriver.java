@@ -5,7 +5,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.OperationListener;
-import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.QuarantinedData;
@@ -69,8 +69,8 @@ public final class ManagedDriver implements InPlaceDriver {
     private final ManagedSpec spec;
     private final Options options;
 
-    /// The directories that this process has staged, by member. Staging again is always safe.
-    private final Map<String, Path> prepared = new HashMap<>();
+    /// The data that this process has staged. Staging again is always safe.
+    private @Nullable StagedMembers prepared;
 
     private final Map<String, String> staged = new HashMap<>();
     private final Map<String, Host.RestoreSite> sites = new HashMap<>();
@@ -132,6 +132,22 @@ public final class ManagedDriver implements InPlaceDriver {
         reported =
                 context.observe(spec, ProbeTimeout.NORMAL, Probes.BRIEF, Observer.Purpose.CHANGE);
         return report(context, reported, Map.copyOf(staged));
+    }
+
+    @Override
+    public DataReport report(ClusterView seen) throws IOException, InterruptedException {
+        return report(context, ofNewHosts(seen), Map.copyOf(staged));
+    }
+
+    /// A move to other hosts or addresses needs an observation of its own.
+    private ClusterView ofNewHosts(ClusterView seen) throws IOException, InterruptedException {
+        boolean sameHosts = seen.hosts().stream().map(HostView::spec).toList().equals(spec.hosts());
+        if (sameHosts) {
+            reported = seen;
+        } else if (reported == null || !reported.at().isAfter(seen.at())) {
+            reported = observe();
+        }
+        return reported;
     }
 
     private static DataReport report(
@@ -227,9 +243,9 @@ public final class ManagedDriver implements InPlaceDriver {
     }
 
     @Override
-    public Layout plan(String incarnation, EtcdVersion version)
+    public Layout plan(String incarnation, EtcdVersion version, ClusterView seen)
             throws IOException, InterruptedException {
-        var view = observe();
+        var view = ofNewHosts(seen);
         var hosts = new InPlaceHosts(spec, view);
         hosts.requireFenceable(options.skipUnreachable());
         var used =
@@ -283,7 +299,7 @@ public final class ManagedDriver implements InPlaceDriver {
                                 options.timeout()),
                         lock,
                         _ -> source.binaries(),
-                        Optional.of(new Prepared(source, prepared)),
+                        Optional.of(prepared != null ? prepared : source),
                         options.steps());
     }
 
@@ -368,22 +384,20 @@ public final class ManagedDriver implements InPlaceDriver {
                         .map(at -> new Peer(at.member(), host(at).peerUrl()))
                         .toList();
         var hosts = context.hosts().fenced(lock);
-        for (var placement : report(context, lastView(), staged).unstaged(request)) {
-            var host = host(placement);
+        List<Placement> members = report(context, lastView(), staged).unstaged(request);
+        // The first change may raise the lock's epoch, so these short calls are not concurrent.
+        for (Placement member : members) {
+            HostSpec host = host(member);
             lock.check();
             hosts.discardStaged(host);
-            requireSpace(host, context.hosts().inspect(host).freeBytes(), source.memberBytes());
-            var directory =
-                    source.prepare(
-                            placement.member(),
-                            peers,
-                            request.incarnation(),
-                            source.workDirectory(host));
-            prepared.put(placement.member(), directory);
-            lock.check();
-            hosts.stageData(host, directory.resolve("member"));
-            staged.put(host.name(), request.incarnation());
+            requireSpace(host, hosts.inspect(host).freeBytes(), source.memberBytes());
         }
+        if (prepared == null) {
+            prepared = context.staging(source, spec, lock);
+        }
+        prepared.stage(members, peers, request.incarnation());
+        lock.check();
+        members.forEach(member -> staged.put(member.host(), request.incarnation()));
     }
 
     @Override
@@ -394,9 +408,9 @@ public final class ManagedDriver implements InPlaceDriver {
             if (host.isPresent()) {
                 lock.check();
                 source.delete(placement.member(), source.workDirectory(host.get()));
-                if (prepared.remove(placement.member()) != null) {
-                    staged.remove(placement.host());
-                    context.hosts().fenced(lock).discardStaged(host.get());
+                staged.remove(placement.host());
+                if (prepared != null) {
+                    prepared.discard(placement);
                 }
             }
         }
@@ -409,25 +423,5 @@ public final class ManagedDriver implements InPlaceDriver {
 
     private HostSpec host(Placement placement) {
         return spec.host(placement.host()).orElseThrow();
-    }
-
-    /// Hands the staged directories to the planner's steps. A failed step builds its data again.
-    private record Prepared(RestoredData tool, Map<String, Path> prepared) implements RestoredData {
-        @Override
-        public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
-                throws IOException, InterruptedException {
-            var directory = prepared.remove(member);
-            return directory != null ? directory : tool.prepare(member, peers, incarnation, near);
-        }
-
-        @Override
-        public Path workDirectory(HostSpec host) throws IOException {
-            return tool.workDirectory(host);
-        }
-
-        @Override
-        public void delete(String member, Path near) throws IOException, InterruptedException {
-            tool.delete(member, near);
-        }
     }
 }

@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.state.ClusterRecord;
@@ -34,12 +35,18 @@ public record DataReplacement(
         DataReport report() throws IOException, InterruptedException;
     }
 
+    /// Observes the cluster at its stored addresses.
+    public interface Observation {
+        ClusterView take() throws IOException, InterruptedException;
+    }
+
     /// The last action before the old members are superseded.
     public interface Saver {
         /// Backs up the running cluster if it has a quorum, and returns the backup's ID.
         ///
         /// @param served false if the record's incarnation has no state of its own
-        Optional<String> save(boolean served) throws IOException, InterruptedException;
+        Optional<String> save(ClusterView seen, boolean served)
+                throws IOException, InterruptedException;
     }
 
     /// A replacement that the operator has confirmed.
@@ -136,7 +143,7 @@ public record DataReplacement(
     /// Stages the data, saves the current state, and writes the new incarnation to the record. That
     /// one write supersedes the old members and any unfinished replacement, and suspends automatic
     /// repair and archiving. After a failure, the cluster is as it was.
-    public void begin(Order order, Saver saver, InstantSource clock)
+    public void begin(Order order, Observation observation, Saver saver, InstantSource clock)
             throws IOException, InterruptedException {
         var record = state.record();
         var request = order.layout().request();
@@ -146,13 +153,15 @@ public record DataReplacement(
                 driver.discard(record.restore(), source, lock);
             }
             driver.apply(Phase.STAGE, request, source, lock);
-            var layout = driver.plan(request.incarnation(), source.binaries().version());
+            // Staging can take minutes, so the plan is checked against one fresh observation.
+            ClusterView seen = observation.take();
+            var layout = driver.plan(request.incarnation(), source.binaries().version(), seen);
             if (!layout.request().equals(request)
                     || !order.layout().unreachable().containsAll(layout.unreachable())) {
                 throw changed(state.name());
             }
-            var report = driver.report();
-            var saved = saver.save(DataReplacementPlanner.mayHaveServed(record, report));
+            var report = driver.report(seen);
+            var saved = saver.save(seen, DataReplacementPlanner.mayHaveServed(record, report));
             next =
                     new ClusterRecord.InPlace(
                             clock.instant(),

@@ -2,6 +2,7 @@ package dev.quorate.manager.replace;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -29,6 +30,12 @@ public interface InPlaceDriver extends AutoCloseable {
     /// Inspects the hosts. Changes nothing.
     DataReport report() throws IOException, InterruptedException;
 
+    /// Like [#report()], but does not probe etcd again. A member without quorum makes every probe
+    /// wait.
+    ///
+    /// @param seen an observation at the stored addresses, under the current record
+    DataReport report(ClusterView seen) throws IOException, InterruptedException;
+
     /// Returns the etcd version that the members last ran.
     EtcdVersion version() throws IOException, InterruptedException;
 
@@ -40,8 +47,10 @@ public interface InPlaceDriver extends AutoCloseable {
     /// Places the members of a new incarnation. Changes nothing.
     ///
     /// @param version the etcd version that the new data needs
+    /// @param seen as for [#report(ClusterView)]
     /// @throws OperatorException if the replacement would be unsafe
-    Layout plan(String incarnation, EtcdVersion version) throws IOException, InterruptedException;
+    Layout plan(String incarnation, EtcdVersion version, ClusterView seen)
+            throws IOException, InterruptedException;
 
     /// Returns the rights, programs and files that the phases need. A phase must need nothing that
     /// is checked neither here, nor by [#space], nor by [#plan].

@@ -10,6 +10,7 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.manager.apply.OperationListener;
+import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -43,6 +44,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -181,21 +183,28 @@ public final class DrillRunner {
             try (var cluster = prepare();
                     var lock = cluster.lock(Role.OPERATION, command, settings.user())) {
                 Restorer.keepAccess(cluster, manifest, settings.clock());
+                List<Placement> members = Placement.initial(cluster.managedSpec());
+                var tool =
+                        new EtcdutlRestore(
+                                settings.binaries(),
+                                store.rebuilt().file(),
+                                /* unprivileged= */ true,
+                                /* justVerified= */ true);
+                StagedMembers staged =
+                        cluster.context()
+                                .staging(tool, cluster.managedSpec(), lock)
+                                .atFirstStep(members);
                 var placed = settings.clock().instant();
                 var report =
                         cluster.run(
                                 new Cluster.Request(
-                                        new Intent.Restore(
-                                                cluster.record().incarnation(),
-                                                Placement.initial(cluster.managedSpec())),
+                                        new Intent.Restore(cluster.record().incarnation(), members),
                                         command,
                                         settings.user(),
                                         settings.timeout()),
                                 lock,
                                 settings.binaries(),
-                                Optional.of(
-                                        new EtcdutlRestore(
-                                                settings.binaries(), store.rebuilt().file(), true)),
+                                Optional.of(staged),
                                 listeners.steps());
                 var started = settings.clock().instant();
                 install = report.installTime();

@@ -10,9 +10,12 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.JournalSummary;
 import dev.quorate.manager.control.ManagedDriver;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
@@ -32,9 +35,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
 /// Runs and journals the steps that replace the data of an external cluster.
@@ -75,11 +75,6 @@ public final class ExternalSteps {
     /// The work of one step.
     public interface Action {
         void run() throws IOException, InterruptedException;
-    }
-
-    /// Work on one member or directory.
-    public interface Each<T> {
-        void run(T item) throws IOException, InterruptedException;
     }
 
     /// @param notes receives each finished step, and warnings
@@ -143,18 +138,35 @@ public final class ExternalSteps {
         }
     }
 
-    /// Creates a `member` directory on this machine, and deletes it after the upload.
-    public void prepare(
+    /// Uploads the `member` directory of one member.
+    public interface Uploader {
+        void upload(Placement member, Path directory) throws IOException, InterruptedException;
+    }
+
+    /// Creates the data of the members on this machine, uploads all at once, and deletes it here.
+    public void stage(
             ReplacementSnapshot source,
-            String member,
+            List<Placement> members,
             List<Peer> peers,
             String token,
-            Each<Path> upload)
+            Uploader uploader)
             throws IOException, InterruptedException {
         // This name lets the next command delete the directory of a killed one.
-        var work = ScratchDirectory.at(cluster.state().scratch()).newFile();
+        Path work = ScratchDirectory.at(cluster.state().scratch()).newFile();
         try {
-            upload.run(source.prepare(member, peers, token, work).resolve("member"));
+            List<RestoredData.Target> targets =
+                    members.stream()
+                            .map(member ->
+                                    new RestoredData.Target(
+                                            member.member(), work, /* uploaded= */ true))
+                            .toList();
+            List<Path> prepared = source.prepareAll(targets, peers, token);
+            FanOut.onAll(
+                    members,
+                    member ->
+                            uploader.upload(
+                                    member,
+                                    prepared.get(members.indexOf(member)).resolve("member")));
         } finally {
             DurableFiles.deleteTree(work);
         }
@@ -236,30 +248,6 @@ public final class ExternalSteps {
                 return Optional.of("etcd did not become healthy in time" + view.endpointProblem());
             }
             Deadline.pause(POLL_INTERVAL);
-        }
-    }
-
-    /// Runs an action on all items at once, waits for all of them, and throws the first failure.
-    public static <T> void onAll(List<T> items, Each<T> action)
-            throws IOException, InterruptedException {
-        var tasks =
-                items.stream()
-                        .<Callable<T>>map(item ->
-                                () -> {
-                                    action.run(item);
-                                    return item;
-                                })
-                        .toList();
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (var result : threads.invokeAll(tasks)) {
-                result.get();
-            }
-        } catch (ExecutionException failed) {
-            switch (failed.getCause()) {
-                case IOException cause -> throw cause;
-                case RuntimeException cause -> throw cause;
-                case null, default -> throw new IllegalStateException(failed);
-            }
         }
     }
 }

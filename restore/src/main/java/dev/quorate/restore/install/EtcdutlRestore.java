@@ -5,19 +5,25 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.snapshot.bolt.DatabaseWriter;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.local.EtcdProcesses;
 import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
+import java.lang.annotation.Target;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,12 +39,16 @@ import java.util.stream.Collectors;
 ///
 /// @param snapshot a snapshot with etcd's checksum trailer, which the tool verifies
 /// @param unprivileged whether to run the tool with a [ScratchAccount], if possible
-public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unprivileged)
+/// @param justVerified whether this process has written and read back the snapshot, and compares
+///   the members with it afterward. The tool then does not hash it again.
+public record EtcdutlRestore(
+        EtcdBinaries binaries, Path snapshot, boolean unprivileged, boolean justVerified)
         implements RestoredData {
     /// etcd preallocates 64 MB for each WAL segment and keeps the next one ready
     /// (`server/storage/wal/wal.go`, SegmentSizeBytes; `file_pipeline.go`).
     public static final long WAL_BYTES = 2 * 64_000_000L;
 
+    private static final String DATABASE = "member/snap/db";
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /// Far more than the largest database needs (measured: 44s for 4 GB).
@@ -49,7 +59,76 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
 
     /// Runs only copied binaries unprivileged.
     public EtcdutlRestore(EtcdBinaries binaries, Path snapshot) {
-        this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED);
+        this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED, false);
+    }
+
+    /// Implements [RestoreTool].
+    public static EtcdutlRestore forSnapshot(
+            EtcdBinaries binaries, Path snapshot, boolean justVerified) {
+        return new EtcdutlRestore(
+                binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED, justVerified);
+    }
+
+    /// Makes the database once. The tool writes the whole member list into it, and the member's own
+    /// ID only into the log (`etcdutl/snapshot/v3_snapshot.go`, etcd 3.4 to 3.7). So the other
+    /// members get the log of an empty snapshot, and the first member's database.
+    @Override
+    public List<Path> prepareAll(List<Target> targets, List<Peer> peers, String incarnation)
+            throws IOException, InterruptedException {
+        var directories = new Path[targets.size()];
+        FanOut.onAll(
+                targets,
+                target -> {
+                    int index = targets.indexOf(target);
+                    directories[index] =
+                            index == 0
+                                    ? prepare(target.member(), peers, incarnation, target.near())
+                                    : prepareLog(target, peers, incarnation);
+                });
+        FanOut.onAll(
+                targets.stream().skip(1).toList(),
+                target -> {
+                    Target first = targets.getFirst();
+                    boolean shared =
+                            first.uploaded()
+                                    && target.uploaded()
+                                    && first.near().equals(target.near());
+                    replaceDatabase(
+                            directories[0].resolve(DATABASE),
+                            directories[targets.indexOf(target)].resolve(DATABASE),
+                            shared);
+                });
+        return List.of(directories);
+    }
+
+    private Path prepareLog(Target target, List<Peer> peers, String incarnation)
+            throws IOException, InterruptedException {
+        Path empty = ScratchDirectory.at(snapshot.resolveSibling("")).newFile();
+        try {
+            DatabaseWriter.writeEmpty(empty);
+            return new EtcdutlRestore(binaries, empty, unprivileged, /* justVerified= */ true)
+                    .prepare(target.member(), peers, incarnation, target.near());
+        } finally {
+            Files.deleteIfExists(empty);
+        }
+    }
+
+    private static void replaceDatabase(Path database, Path empty, boolean shared)
+            throws IOException {
+        Files.delete(empty);
+        if (shared) {
+            try {
+                Files.createLink(empty, database);
+                return;
+            } catch (FileSystemException _) {
+                // Some network file systems have no hard links.
+            }
+        }
+        DiskReserve.copy(database, empty);
+        try (FileChannel copy = DurableFiles.append(empty)) {
+            copy.force(true);
+        }
+        DurableFiles.syncParent(empty);
     }
 
     @Override
@@ -137,6 +216,9 @@ public record EtcdutlRestore(EtcdBinaries binaries, Path snapshot, boolean unpri
         var command = new ArrayList<String>();
         command.add(binaries.verified(binaries.restoreTool()).toString());
         command.addAll(List.of("snapshot", "restore", snapshot.toString()));
+        if (justVerified) {
+            command.add("--skip-hash-check");
+        }
         command.add("--name=" + member);
         command.add("--data-dir=" + directory);
         command.add("--initial-cluster-token=" + incarnation);

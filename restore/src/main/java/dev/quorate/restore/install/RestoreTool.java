@@ -8,5 +8,6 @@ import java.nio.file.Path;
 /// Turns a snapshot file into data directories. The real implementation is [EtcdutlRestore].
 public interface RestoreTool {
     /// @param binaries the etcd release that will run the data
-    RestoredData forSnapshot(EtcdBinaries binaries, Path snapshot);
+    /// @param justVerified see [EtcdutlRestore]
+    RestoredData forSnapshot(EtcdBinaries binaries, Path snapshot, boolean justVerified);
 }

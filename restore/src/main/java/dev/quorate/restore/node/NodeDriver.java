@@ -1,8 +1,7 @@
 package dev.quorate.restore.node;
 
-import static dev.quorate.restore.external.ExternalSteps.PROBE_TIMEOUT;
+import static dev.quorate.manager.observe.FanOut.onAll;
 import static dev.quorate.restore.external.ExternalSteps.SWAP;
-import static dev.quorate.restore.external.ExternalSteps.onAll;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
@@ -17,6 +16,8 @@ import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.host.ssh.ExternalNode.Layout;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
@@ -102,12 +103,17 @@ public final class NodeDriver implements InPlaceDriver {
     }
 
     @Override
+    public DataReport report(ClusterView seen) throws IOException, InterruptedException {
+        return nodes.report(seen);
+    }
+
+    @Override
     public EtcdVersion version() {
         return nodes.version().runnable();
     }
 
     @Override
-    public Layout plan(String incarnation, EtcdVersion version)
+    public Layout plan(String incarnation, EtcdVersion version, ClusterView view)
             throws IOException, InterruptedException {
         var again = Nodes.read(cluster, nodes.rebuild()).usable();
         if (!again.stream()
@@ -116,7 +122,7 @@ public final class NodeDriver implements InPlaceDriver {
                 .equals(nodes.usable().stream().map(EtcdNode::settings).toList())) {
             throw DataReplacement.changed(cluster.name());
         }
-        var view = cluster.observe(PROBE_TIMEOUT);
+
         var omitted = nodes.requireMembers(view, options);
         steps.requireVersion(version, nodes.version());
         var notes = new ArrayList<String>();
@@ -181,9 +187,7 @@ public final class NodeDriver implements InPlaceDriver {
                     lock.check();
                     nodes.rebuild().get().apply();
                 }
-                for (var placement : report().unstaged(request)) {
-                    stage(nodes.node(placement.host()), request, source, lock);
-                }
+                stage(request, source, lock);
             }
             case STOP -> {
                 dropOmitted(request, lock);
@@ -194,8 +198,8 @@ public final class NodeDriver implements InPlaceDriver {
             }
             case SWAP -> {
                 dropOmitted(request, lock);
-                var report = report();
-                ExternalSteps.Each<EtcdNode> swap =
+                var report = nodes.reportData();
+                FanOut.Each<EtcdNode> swap =
                         node ->
                                 node.shell()
                                         .swap(
@@ -231,8 +235,7 @@ public final class NodeDriver implements InPlaceDriver {
 
     @Override
     public List<Prerequisite> prerequisites(Intent.Restore request) {
-        ExternalSteps.Each<EtcdNode> check =
-                node -> node.shell().preflight(node.etcd(), node.tlsFiles());
+        FanOut.Each<EtcdNode> check = node -> node.shell().preflight(node.etcd(), node.tlsFiles());
         return List.of(Prerequisite.readOnly("the nodes", () -> onAll(placed(request), check)));
     }
 
@@ -253,21 +256,29 @@ public final class NodeDriver implements InPlaceDriver {
                 ExternalNode.on(shell.host(), "du -h -d 1 " + ShellText.quoted(data)));
     }
 
-    private void stage(
-            EtcdNode node, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
+    private void stage(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
+        List<Intent.Placement> members = nodes.reportData().unstaged(request);
         lock.check();
-        node.shell().discardStaged();
-        requireSpace(node.name(), source.memberBytes());
-        var all = placed(request);
-        steps.prepare(
-                source,
-                node.member().name(),
+        onAll(
+                members,
+                member -> {
+                    nodes.node(member.host()).shell().discardStaged();
+                    requireSpace(member.host(), source.memberBytes());
+                });
+        List<EtcdNode> all = placed(request);
+        List<Peer> peers =
                 all.stream()
                         .map(each -> new Peer(each.member().name(), each.member().peerUrl()))
-                        .toList(),
-                nodes.ownersToken(all).orElse(request.incarnation()),
-                member -> node.shell().stage(request.incarnation(), member));
+                        .toList();
+        String token = nodes.ownersToken(all).orElse(request.incarnation());
+        steps.stage(
+                source,
+                members,
+                peers,
+                token,
+                (member, directory) ->
+                        nodes.node(member.host()).shell().stage(request.incarnation(), directory));
     }
 
     @Override

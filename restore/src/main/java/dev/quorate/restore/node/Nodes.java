@@ -9,7 +9,9 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
+import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.replace.DataReplacement;
@@ -32,10 +34,10 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -94,7 +96,7 @@ public record Nodes(
         var external = cluster.spec().requireExternal();
         var found = new ConcurrentHashMap<HostSpec, EtcdNode>();
         var failures = new ConcurrentSkipListMap<String, OperatorException>();
-        ExternalSteps.onAll(
+        FanOut.onAll(
                 external.hosts(),
                 host -> {
                     try {
@@ -132,12 +134,39 @@ public record Nodes(
 
     /// Reports which data the nodes have. A mark from before the adoption is ignored.
     DataReport report() throws IOException, InterruptedException {
-        var quorum =
-                cluster.observe(ExternalSteps.PROBE_TIMEOUT).voters().stream()
-                        .anyMatch(MemberView::healthy);
+        Map<EtcdNode, ExternalNode.Facts> facts = facts();
+        DataReport data = report(facts, false);
+        // Only the quorum of the record's own members decides a phase.
+        if (!data.runs(cluster.record().incarnation())) {
+            return data;
+        }
+        return report(facts, hasQuorum(cluster.observe(ExternalSteps.PROBE_TIMEOUT)));
+    }
+
+    DataReport report(ClusterView seen) throws IOException, InterruptedException {
+        return report(facts(), hasQuorum(seen));
+    }
+
+    private static boolean hasQuorum(ClusterView view) {
+        return view.voters().stream().anyMatch(MemberView::healthy);
+    }
+
+    /// Reports the data without waiting for etcd, so no member counts as serving.
+    DataReport reportData() throws IOException, InterruptedException {
+        return report(facts(), false);
+    }
+
+    private Map<EtcdNode, ExternalNode.Facts> facts() throws IOException, InterruptedException {
+        var found = new ConcurrentHashMap<EtcdNode, ExternalNode.Facts>();
+        FanOut.onAll(usable, node -> found.put(node, node.shell().facts(node.etcd())));
+        return found;
+    }
+
+    private DataReport report(Map<EtcdNode, ExternalNode.Facts> found, boolean quorum)
+            throws IOException {
         var members = new ArrayList<MarkedData>();
-        for (var node : usable) {
-            var facts = node.shell().facts(node.etcd());
+        for (EtcdNode node : usable) {
+            ExternalNode.Facts facts = Objects.requireNonNull(found.get(node));
             var activity = Activity.of(facts.etcdEnabled() && quorum, facts.running());
             members.add(new MarkedData(placement(node), activity, facts.directories()));
         }
@@ -173,10 +202,10 @@ public record Nodes(
     List<String> requireMembers(ClusterView view, ManagedDriver.Options options)
             throws IOException, InterruptedException {
         var members = members(view);
-        var ids = new HashMap<EtcdNode, String>();
-        for (var node : usable) {
-            node.shell().memberId().ifPresent(id -> ids.put(node, id.toString()));
-        }
+        var ids = new ConcurrentHashMap<EtcdNode, String>();
+        FanOut.onAll(
+                usable,
+                node -> node.shell().memberId().ifPresent(id -> ids.put(node, id.toString())));
         for (var node : usable) {
             var own = members.stream().filter(member -> member.runsOn(node, ids)).findFirst();
             var url = node.member().peerUrl();

@@ -60,7 +60,8 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
     Path replay(Path base, Stream<Bytes> requests) throws IOException, InterruptedException {
         var idleMax = IDLE_MAX.plusMinutes(Files.size(base) >> 30);
         var data =
-                new EtcdutlRestore(binaries, base, true)
+                new EtcdutlRestore(
+                                binaries, base, /* unprivileged= */ true, /* justVerified= */ false)
                         .prepare(SELF.member(), List.of(SELF, ABSENT), "rescue", directory);
         Files.delete(base);
         var alarm = new Message.Writer().number(1, 1).number(2, MARK).number(3, 1).toArray();

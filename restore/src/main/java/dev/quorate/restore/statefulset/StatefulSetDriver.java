@@ -1,8 +1,8 @@
 package dev.quorate.restore.statefulset;
 
+import static dev.quorate.manager.observe.FanOut.onAll;
 import static dev.quorate.restore.external.ExternalSteps.PROBE_TIMEOUT;
 import static dev.quorate.restore.external.ExternalSteps.SWAP;
-import static dev.quorate.restore.external.ExternalSteps.onAll;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
@@ -14,6 +14,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.host.ssh.ExternalNode.Directory;
 import dev.quorate.manager.host.ssh.ExternalNode.Layout;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.replace.DataReplacement;
@@ -72,6 +73,9 @@ public final class StatefulSetDriver implements InPlaceDriver {
 
     private boolean applied;
 
+    /// Whether etcd had quorum when the members were placed.
+    private boolean plannedHealthy;
+
     /// Receives the ID of the restored cluster before its pods start.
     public interface Starting {
         void accept(long clusterId) throws InterruptedException;
@@ -121,16 +125,23 @@ public final class StatefulSetDriver implements InPlaceDriver {
 
     @Override
     public DataReport report() throws IOException, InterruptedException {
+        boolean scaledDown = api.statefulSet().at("/spec/replicas").asInt(1) == 0;
+        return scaledDown ? report(false) : report(cluster.observe(PROBE_TIMEOUT));
+    }
+
+    @Override
+    public DataReport report(ClusterView seen) throws IOException, InterruptedException {
+        return report(seen.voters().stream().anyMatch(MemberView::healthy));
+    }
+
+    private DataReport report(boolean healthy) throws IOException, InterruptedException {
         if (!released) {
             inspect();
         }
         var object = api.statefulSet();
         var pods = api.pods().stream().map(StatefulSetApi::name).toList();
         var wanted = object.at("/spec/replicas").asInt(1) > 0;
-        var quorum =
-                wanted
-                        && cluster.observe(PROBE_TIMEOUT).voters().stream()
-                                .anyMatch(MemberView::healthy);
+        var quorum = wanted && healthy;
         var unfinished =
                 RestoreAnnotation.read(cluster, object)
                         .filter(last -> !last.finished())
@@ -196,8 +207,9 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     @Override
-    public Layout plan(String incarnation, EtcdVersion version)
+    public Layout plan(String incarnation, EtcdVersion version, ClusterView seen)
             throws IOException, InterruptedException {
+        plannedHealthy = seen.voters().stream().anyMatch(MemberView::healthy);
         var _ = unchanged(true);
         steps.requireVersion(version, lastVersion);
         var request = new Intent.Restore(incarnation, set.placements());
@@ -246,7 +258,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     private void requireUsableVolumes() throws IOException, InterruptedException {
-        var report = report();
+        var report = report(plannedHealthy);
         // A running member has a database and a log, wherever its template seems to put them.
         var serving = report.hosts().getFirst().activity() == Activity.SERVING;
         var lost =
@@ -297,18 +309,21 @@ public final class StatefulSetDriver implements InPlaceDriver {
         switch (phase) {
             case STAGE -> {
                 released = false;
-                for (var placement : report().unstaged(request)) {
-                    var pod = set.pod(placement.host());
-                    lock.check();
-                    jobs.call(pod, "discard");
-                    requireSpace(pod.name(), source.memberBytes());
-                    steps.prepare(
-                            source,
-                            placement.member(),
-                            set.peers(),
-                            set.token(),
-                            member -> jobs.stage(pod, incarnation, member));
-                }
+                List<Intent.Placement> members = report(false).unstaged(request);
+                lock.check();
+                onAll(
+                        members,
+                        member -> {
+                            jobs.call(set.pod(member.host()), "discard");
+                            requireSpace(member.host(), source.memberBytes());
+                        });
+                steps.stage(
+                        source,
+                        members,
+                        set.peers(),
+                        set.token(),
+                        (member, directory) ->
+                                jobs.stage(set.pod(member.host()), incarnation, directory));
             }
             case STOP -> steps.run(STOP, lock, this::stop);
             case SWAP -> steps.run(SWAP, lock, () -> swap(incarnation));

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Verifies a restored cluster against the snapshot file: one new cluster ID, the expected number
 /// of voters, the file's HashKV on every member at the first served revision, and the same number
@@ -138,24 +139,36 @@ public record RestoreVerifier(
     /// Returns each member's hash at the file's revision; empty if that revision is compacted.
     private List<MemberHash> samples(Cluster cluster, List<MemberView> members)
             throws EtcdException, IOException, InterruptedException {
+        var hashes = new ConcurrentHashMap<MemberView, MemberHash>();
+        var failures = new ConcurrentHashMap<MemberView, EtcdException>();
+        cluster.context()
+                .fanOut()
+                .forEach(
+                        members,
+                        member -> {
+                            // Older etcd versions return no hash at the compaction revision.
+                            boolean newest =
+                                    file().revision() == file().compactRevision()
+                                            && !version(cluster, member).hashesAtCompactRevision();
+                            try {
+                                hashes.put(
+                                        member,
+                                        hash(cluster, member, newest ? 0 : file().revision()));
+                            } catch (EtcdException unanswered) {
+                                failures.put(member, unanswered);
+                            }
+                        });
         var samples = new ArrayList<MemberHash>();
-        for (var member : members) {
-            // Older etcd versions return no hash at the compaction revision.
-            boolean newest =
-                    file().revision() == file().compactRevision()
-                            && !version(cluster, member).hashesAtCompactRevision();
-            try {
-                var sample = hash(cluster, member, newest ? 0 : file().revision());
-                if (sample.compactRevision() > file().compactRevision()) {
-                    return List.of();
-                }
-                samples.add(sample);
-            } catch (EtcdException unanswered) {
-                if (unanswered.kind() == EtcdException.Kind.OUT_OF_RANGE) {
-                    return List.of();
-                }
-                throw unanswered;
+        for (MemberView member : members) {
+            EtcdException failure = failures.get(member);
+            if (failure != null && failure.kind() != EtcdException.Kind.OUT_OF_RANGE) {
+                throw failure;
             }
+            MemberHash sample = hashes.get(member);
+            if (sample == null || sample.compactRevision() > file().compactRevision()) {
+                return List.of();
+            }
+            samples.add(sample);
         }
         return samples;
     }

@@ -11,6 +11,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedDriver;
+import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -98,7 +99,7 @@ class ExternalStepsTest {
     void finishesTheOtherHostsBeforeItReportsAFailure() {
         var failure = new IOException("no space left");
         var finished = ConcurrentHashMap.<String>newKeySet();
-        ExternalSteps.Each<String> action =
+        FanOut.Each<String> action =
                 host -> {
                     if (host.equals("h1")) {
                         throw failure;
@@ -106,8 +107,7 @@ class ExternalStepsTest {
                     finished.add(host);
                 };
 
-        assertThatThrownBy(() -> ExternalSteps.onAll(List.of("h1", "h2", "h3"), action))
-                .isSameAs(failure);
+        assertThatThrownBy(() -> FanOut.onAll(List.of("h1", "h2", "h3"), action)).isSameAs(failure);
         assertThat(finished).containsExactlyInAnyOrder("h2", "h3");
     }
 }

@@ -6,16 +6,22 @@ import static dev.quorate.backup.snapshot.bolt.PageLayout.FLAG_META;
 import static dev.quorate.backup.snapshot.bolt.PageLayout.LEAF_FLAG_BUCKET;
 import static dev.quorate.backup.snapshot.bolt.PageLayout.PAGE_HEADER_BYTES;
 
+import dev.quorate.io.DiskReserve;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.TreeMap;
 
 /// Writes a bbolt file sequentially, bucket by bucket. The same records always produce the same
 /// bytes.
 public final class DatabaseWriter implements AutoCloseable {
+
+    private static final int USUAL_PAGE_BYTES = 4096;
 
     private final PageSink sink;
     private final TreeMap<String, byte[]> buckets = new TreeMap<>();
@@ -23,6 +29,17 @@ public final class DatabaseWriter implements AutoCloseable {
     public DatabaseWriter(FileChannel channel, int pageBytes) throws IOException {
         sink = new PageSink(channel, pageBytes);
         sink.start();
+    }
+
+    /// Writes a new file that has etcd's buckets, no records and no checksum.
+    public static void writeEmpty(Path file) throws IOException, InterruptedException {
+        try (FileChannel channel = DiskReserve.open(file, StandardOpenOption.CREATE_NEW);
+                var database = new DatabaseWriter(channel, USUAL_PAGE_BYTES)) {
+            for (String bucket : BucketName.ALL) {
+                database.bucket(bucket, 0, _ -> {});
+            }
+            database.finish(0, 0);
+        }
     }
 
     /// Writes one bucket.

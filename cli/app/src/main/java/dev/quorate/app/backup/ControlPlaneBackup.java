@@ -11,13 +11,13 @@ import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.NodeFiles;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.kubeadm.NodeFileAccess;
 
 import java.io.IOException;
@@ -111,7 +111,7 @@ public final class ControlPlaneBackup {
             repository.requireOwner(cluster.record().uid(), key.verifyingKey());
             var saved = repository.controlPlaneFiles();
             var versions = saved.versions(key.verifyingKey());
-            ExternalSteps.onAll(
+            FanOut.onAll(
                     spec.accessibleHosts(),
                     host -> {
                         try {

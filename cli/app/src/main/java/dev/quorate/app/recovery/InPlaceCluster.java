@@ -46,6 +46,7 @@ import java.util.stream.Collectors;
 /// @param spec the spec of the new members, apart from the version
 /// @param version the etcd version that the members last ran
 /// @param renewing whether Quorate's expired certificate is renewed with those of stopped nodes
+/// @param view the observation from which the command plans
 record InPlaceCluster(
         Cluster handle,
         Options options,
@@ -57,7 +58,8 @@ record InPlaceCluster(
         ClusterSpec stored,
         ClusterSpec spec,
         EtcdVersion version,
-        boolean renewing) {
+        boolean renewing,
+        ClusterView view) {
     /// Returns the rebuild of kubeadm nodes, if the driver has nodes.
     Optional<ControlPlaneRebuild> rebuild() {
         return nodes.flatMap(Nodes::rebuild);
@@ -215,7 +217,7 @@ record InPlaceCluster(
     }
 
     /// Places the members of a new incarnation.
-    InPlaceDriver.Layout layout(EtcdVersion restored, ClusterRegistry registry)
+    InPlaceDriver.Layout layout(EtcdVersion restored, ClusterRegistry registry, ClusterView seen)
             throws IOException, InterruptedException {
         var incarnation =
                 Incarnations.after(
@@ -223,7 +225,7 @@ record InPlaceCluster(
                         registry.incarnation(handle.name()),
                         handle.clock().instant());
         try {
-            return driver.plan(incarnation, restored);
+            return driver.plan(incarnation, restored, seen);
         } catch (OperatorException refused) {
             if (refused.code() == ErrorCode.HOST_UNREACHABLE && options.specFile().isEmpty()) {
                 ChangeService.requireKnownHostKeys(handle);

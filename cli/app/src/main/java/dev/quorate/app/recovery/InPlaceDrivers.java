@@ -60,7 +60,8 @@ public record InPlaceDrivers(
             Optional<Nodes> nodes,
             ClusterSpec spec,
             boolean renewing,
-            boolean mayHaveForgotten) {}
+            boolean mayHaveForgotten,
+            ClusterView view) {}
 
     /// Waits until no other command is changing the cluster, and updates its record from the hosts.
     InPlaceCluster open(Cluster cluster, Options options, ProgressListener progress)
@@ -95,12 +96,14 @@ public record InPlaceDrivers(
         InPlaceDriver driver = chosen.driver();
         InPlaceCluster opened = null;
         try {
+            ClusterView view = chosen.view();
             if (readData) {
                 Set<String> backedUp =
                         chosen.mayHaveForgotten() ? backedUp(cluster, options) : Set.of();
-                var _ =
-                        DataReplacement.catchUp(
-                                cluster.state(), driver.report(), driver::report, backedUp);
+                if (DataReplacement.catchUp(
+                        cluster.state(), driver.report(view), driver::report, backedUp)) {
+                    view = InPlaceCluster.observe(cluster, chosen.renewing());
+                }
             }
             if (cluster.record().state() != State.RESTORING) {
                 InPlaceCluster.refuseIf(IncompleteLifecycle.of(cluster));
@@ -117,7 +120,8 @@ public record InPlaceDrivers(
                             stored,
                             chosen.spec(),
                             driver.version(),
-                            chosen.renewing());
+                            chosen.renewing(),
+                            view);
             return opened;
         } finally {
             if (opened == null) {
@@ -131,13 +135,14 @@ public record InPlaceDrivers(
         ClusterView view = InPlaceCluster.observe(cluster, false);
         ManagedSpec spec = new Relocation(specs, cluster, view, progress).spec(options.specFile());
         var driver = new ManagedDriver(cluster.context(), spec, targetOptions(options, progress));
-        return new Chosen(driver, Optional.empty(), spec, false, !QuorumStarter.hasQuorum(view));
+        return new Chosen(
+                driver, Optional.empty(), spec, false, !QuorumStarter.hasQuorum(view), view);
     }
 
     private Chosen statefulSet(
             Cluster cluster, AdoptedSpec spec, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
-        var _ = InPlaceCluster.observe(cluster, false);
+        ClusterView view = InPlaceCluster.observe(cluster, false);
         var api =
                 StatefulSetApi.connect(
                         spec.access().statefulSet().orElseThrow(), variables, KubeClient.TIMEOUT);
@@ -150,7 +155,7 @@ public record InPlaceDrivers(
                         progress,
                         id -> openLineage(cluster, id),
                         () -> backedUpVersion(cluster, options));
-        return new Chosen(driver, Optional.empty(), spec, false, false);
+        return new Chosen(driver, Optional.empty(), spec, false, false, view);
     }
 
     private Optional<EtcdVersion> backedUpVersion(Cluster cluster, Options options)
@@ -190,7 +195,7 @@ public record InPlaceDrivers(
         var driver =
                 new NodeDriver(nodes, targetOptions(options, progress), cluster.clock(), progress);
         return new Chosen(
-                driver, Optional.of(nodes), spec, renewing, !QuorumStarter.hasQuorum(view));
+                driver, Optional.of(nodes), spec, renewing, !QuorumStarter.hasQuorum(view), view);
     }
 
     private static ManagedDriver.Options targetOptions(Options options, ProgressListener progress) {

@@ -68,6 +68,7 @@ public final class InPlacePlanner implements Closeable {
     private final SourcePlanner sources;
     private final ClusterBinaries binaries;
     private final Deque<Closeable> resources = new ArrayDeque<>();
+    private ClusterView view;
 
     /// The options that all three commands share.
     ///
@@ -153,6 +154,12 @@ public final class InPlacePlanner implements Closeable {
         this.sources = sources;
         this.binaries = binaries;
         this.cluster = cluster;
+        this.view = cluster.view();
+    }
+
+    /// Replaces the observation that plans are made from, after members were started or stopped.
+    void observeAgain() throws IOException, InterruptedException {
+        view = cluster.observe();
     }
 
     InPlaceCluster cluster() {
@@ -172,20 +179,20 @@ public final class InPlacePlanner implements Closeable {
     public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
         Request request =
                 cluster.request(Request.Kind.RESTORE, target.kind() + " " + target.requested());
-        DataReport report = cluster.driver().report();
+        DataReport report = cluster.driver().report(view);
         if (resumes(request, report)) {
             return resumption(report);
         }
-        ClusterView view = cluster.observe();
-        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry);
+
+        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry, view);
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
-                sources.plan(cluster, point, layout, view.revision(), resources);
+                sources.plan(cluster, point, layout, view, view.revision(), resources);
         String origin = Restorer.origin(restorePlan(source));
         var data =
                 new SelectedData(
                         Optional.of(target), RecoverySourceSelector.Choice.NONE, source, origin);
-        return plan(request, data, report, view, layout);
+        return plan(request, data, report, layout);
     }
 
     /// Returns the revision of the first attempt if the same command has to start over, because
@@ -228,25 +235,26 @@ public final class InPlacePlanner implements Closeable {
 
     /// Compares the sources of an undo or a quorum recovery again.
     InPlacePlan replan(Work confirmed) throws IOException, InterruptedException {
+        observeAgain();
         return planFromBest(confirmed.request(), confirmed.from());
     }
 
     private InPlacePlan planFromBest(Request request, Optional<String> from)
             throws IOException, InterruptedException {
-        DataReport report = cluster.driver().report();
+        DataReport report = cluster.driver().report(view);
         if (resumes(request, report)) {
             return resumption(report);
         }
         Previous state =
                 DataReplacementPlanner.source(cluster.record(), report, request)
                         .orElseThrow(this::neverRestored);
-        ClusterView view = cluster.observe();
+
         if (request.kind() == Request.Kind.RECOVERY) {
             cluster.requireNoQuorum(view, from);
         }
-        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry);
-        SelectedData data = selectBest(state, from, report, view, layout);
-        return plan(request, data, report, view, layout);
+        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry, view);
+        SelectedData data = selectBest(state, from, report, layout);
+        return plan(request, data, report, layout);
     }
 
     private OperatorException neverRestored() {
@@ -259,11 +267,7 @@ public final class InPlacePlanner implements Closeable {
     }
 
     private SelectedData selectBest(
-            Previous state,
-            Optional<String> from,
-            DataReport report,
-            ClusterView view,
-            InPlaceDriver.Layout layout)
+            Previous state, Optional<String> from, DataReport report, InPlaceDriver.Layout layout)
             throws IOException, InterruptedException {
         var work =
                 new TemporaryDirectory(
@@ -279,6 +283,7 @@ public final class InPlacePlanner implements Closeable {
                         cluster,
                         point.target(),
                         layout,
+                        view,
                         Math.max(choice.highestRevision(), view.revision()),
                         resources);
         var origin =
@@ -347,11 +352,7 @@ public final class InPlacePlanner implements Closeable {
     }
 
     private InPlacePlan plan(
-            Request request,
-            SelectedData data,
-            DataReport report,
-            ClusterView view,
-            InPlaceDriver.Layout placed)
+            Request request, SelectedData data, DataReport report, InPlaceDriver.Layout placed)
             throws IOException, InterruptedException {
         ClusterRecord record = cluster.record();
         RecoverySourceSelector.Choice choice = data.choice();
@@ -359,7 +360,9 @@ public final class InPlacePlanner implements Closeable {
         RestorePlan restore = restorePlan(source);
         EtcdVersion version = restore.options().version();
         InPlaceDriver.Layout layout =
-                version.equals(cluster.version()) ? placed : cluster.layout(version, registry);
+                version.equals(cluster.version())
+                        ? placed
+                        : cluster.layout(version, registry, view);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version, binaries.installer()));

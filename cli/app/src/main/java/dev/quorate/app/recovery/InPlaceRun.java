@@ -202,9 +202,8 @@ public final class InPlaceRun {
             throws IOException, InterruptedException {
         ProgressListener.Scope staging = progress.task("Preparing the data of the new members");
         DataReplacement.Saver beforeCommit =
-                served -> {
+                (view, served) -> {
                     staging.close();
-                    ClusterView view = cluster.observe();
                     if (work.request().kind() == Request.Kind.RECOVERY) {
                         cluster.requireNoQuorum(view, work.from());
                     }
@@ -219,7 +218,7 @@ public final class InPlaceRun {
                     return saved;
                 };
         try {
-            replacement.begin(work.order(), beforeCommit, handle.clock());
+            replacement.begin(work.order(), cluster::observe, beforeCommit, handle.clock());
         } finally {
             staging.close();
         }

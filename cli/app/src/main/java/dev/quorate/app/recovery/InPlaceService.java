@@ -74,7 +74,8 @@ public record InPlaceService(
         InPlaceCluster opened = targets.openForPreflight(cluster, options, preflight.progress());
         try (InPlaceDriver driver = opened.driver()) {
             RestorePlan plan = backup.inPlaceOf(opened.version());
-            Intent.Restore request = opened.layout(plan.version(), clusters.registry()).request();
+            Intent.Restore request =
+                    opened.layout(plan.version(), clusters.registry(), opened.view()).request();
             checks.run(preflight.toBegin(driver, request, plan, SnapshotRebuilder.bytesMax(plan)));
         }
     }

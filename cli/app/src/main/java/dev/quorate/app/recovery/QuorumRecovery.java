@@ -57,7 +57,7 @@ public final class QuorumRecovery {
     ///   source is usable
     public Attempt restartOrPlan(Optional<String> from, boolean dryRun)
             throws IOException, InterruptedException {
-        boolean restart = mayRestart(from);
+        boolean restart = mayRestart(from) && starter.mayHelp(cluster.view());
         if (restart && dryRun) {
             announceRestart();
         } else if (restart) {
@@ -65,6 +65,7 @@ public final class QuorumRecovery {
             if (restored.isPresent()) {
                 return new QuorumRestored(restored.get());
             }
+            planner.observeAgain();
         }
         return new ReplacementNeeded(planner.planRecovery(from));
     }

@@ -15,6 +15,8 @@ import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.state.LockManager.Role;
@@ -41,6 +43,33 @@ public record QuorumStarter(
 
     static boolean hasQuorum(ClusterView view) {
         return view.answers().stream().anyMatch(Answered::linearizable);
+    }
+
+    /// Returns false if no member can be started, and too few are running to win an election.
+    boolean mayHelp(ClusterView view) throws IOException, InterruptedException {
+        if (nodes.isPresent()) {
+            return 2 * view.answers().size() > view.voters().size()
+                    || !nodes.get().restartable().isEmpty();
+        }
+        return majorityMayRun(view) || view.hosts().stream().anyMatch(QuorumStarter::mayStart);
+    }
+
+    /// Only a member that has never run can start without data.
+    private static boolean mayStart(HostView host) {
+        boolean joined =
+                host.identity()
+                        .filter(owner -> owner.stage() == DataOwner.Stage.JOINED)
+                        .isPresent();
+        return host.owned() && !host.running() && (host.data() == HostView.Data.PRESENT || !joined);
+    }
+
+    private boolean majorityMayRun(ClusterView view) throws IOException {
+        long alive =
+                view.hosts().stream()
+                        .filter(host ->
+                                host.running() || host.unreadable() || host.answered().isPresent())
+                        .count();
+        return alive > cluster.managedSpec().members() / 2;
     }
 
     /// Returns the stopped members that can be started; none if the cluster has quorum.
@@ -142,16 +171,8 @@ public record QuorumStarter(
         var deadline = Deadline.after(ELECTION, cluster.clock());
         while (true) {
             var view = cluster.observe(Cluster.PROBE_TIMEOUT);
-            var alive =
-                    view.hosts().stream()
-                            .filter(host ->
-                                    host.running()
-                                            || host.unreadable()
-                                            || host.answered().isPresent())
-                            .count();
-            if (hasQuorum(view)
-                    || alive <= cluster.managedSpec().members() / 2
-                    || deadline.expired()) {
+
+            if (hasQuorum(view) || !majorityMayRun(view) || deadline.expired()) {
                 return hasQuorum(view);
             }
         }

@@ -5,6 +5,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.snapshot.SnapshotFileService;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -27,6 +28,7 @@ public record SourcePlanner(
             InPlaceCluster cluster,
             RestoreTarget target,
             InPlaceDriver.Layout layout,
+            ClusterView view,
             long seen,
             Deque<Closeable> resources)
             throws IOException, InterruptedException {
@@ -48,7 +50,8 @@ public record SourcePlanner(
                         RelatedClusters.of(cluster.handle().managerState(), name)
                                 .highestRevision());
         var destination =
-                new RestoreRequest.InPlace(name, layout.request().placements().size(), highest);
+                new RestoreRequest.InPlace(
+                        name, layout.request().placements().size(), highest, view);
         return service.plan(
                 new RestoreRequest(
                         target, destination, Optional.of(cluster.version()), false, false),

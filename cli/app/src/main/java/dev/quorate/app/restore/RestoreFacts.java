@@ -24,6 +24,8 @@ import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.RelatedClusters;
@@ -91,13 +93,28 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     static RestoreFacts of(
             BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
+        return of(scope, target, Optional.empty(), clock, progress);
+    }
+
+    /// @param seen a recent observation. If it shows no quorum, the members are not asked again.
+    static RestoreFacts of(
+            BackupScope scope,
+            RestoreTarget target,
+            Optional<ClusterView> seen,
+            InstantSource clock,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
         try (var _ = progress.task("Reading the backup store and the cluster")) {
-            return read(scope, target, clock, progress);
+            return read(scope, target, seen, clock, progress);
         }
     }
 
     private static RestoreFacts read(
-            BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
+            BackupScope scope,
+            RestoreTarget target,
+            Optional<ClusterView> seen,
+            InstantSource clock,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         // Read before the backup store, because a running archiver advances it.
         var highest = scope.highWatermark();
@@ -112,7 +129,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         var log = scope.log();
         var branch = select(scope, all, target);
         var history = branch.history();
-        var live = live(scope, clock);
+        var live = live(scope, seen, clock);
         return new RestoreFacts(
                 scope,
                 branch,
@@ -180,10 +197,14 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     }
 
     /// Queries the cluster's revision; empty if the cluster is not active or is managed elsewhere.
-    private static Optional<LiveRevision> live(BackupScope scope, InstantSource clock)
+    private static Optional<LiveRevision> live(
+            BackupScope scope, Optional<ClusterView> seen, InstantSource clock)
             throws IOException, InterruptedException {
         if (scope.cluster().isEmpty() || scope.cluster().get().record().state() != State.ACTIVE) {
             return Optional.empty();
+        }
+        if (seen.isPresent() && seen.get().voters().stream().noneMatch(MemberView::healthy)) {
+            return unconfirmed(seen.get());
         }
         var cluster = scope.cluster().get();
         try (var changes = cluster.etcd().newWatchClient()) {
@@ -197,9 +218,12 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                 }
             }
         }
-        long seen = cluster.observe(PROBE_TIMEOUT).revision();
-        return seen > 0
-                ? Optional.of(new LiveRevision(seen, false, clock.instant()))
+        return unconfirmed(cluster.observe(PROBE_TIMEOUT));
+    }
+
+    private static Optional<LiveRevision> unconfirmed(ClusterView view) {
+        return view.revision() > 0
+                ? Optional.of(new LiveRevision(view.revision(), false, view.at()))
                 : Optional.empty();
     }
 

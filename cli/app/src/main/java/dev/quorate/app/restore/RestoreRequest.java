@@ -1,5 +1,6 @@
 package dev.quorate.app.restore;
 
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
@@ -44,7 +45,8 @@ public record RestoreRequest(
     /// An existing cluster.
     ///
     /// @param highestRevision the highest revision that its clients may have seen
-    public record InPlace(String name, int members, long highestRevision) implements Destination {}
+    public record InPlace(String name, int members, long highestRevision, ClusterView view)
+            implements Destination {}
 
     RevisionBump bump(long highestRevision) {
         if (destination instanceof InPlace cluster) {

@@ -20,6 +20,7 @@ import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
@@ -154,7 +155,11 @@ public record RestoreService(
     /// @param lockTimeout how long to wait for another command that is creating the same cluster
     public Plan plan(RestoreRequest request, Duration lockTimeout, ProgressListener progress)
             throws IOException, InterruptedException {
-        var sources = RestoreFacts.of(scope, request.target(), clock, progress);
+        Optional<ClusterView> seen =
+                request.destination() instanceof RestoreRequest.InPlace inPlace
+                        ? Optional.of(inPlace.view())
+                        : Optional.empty();
+        var sources = RestoreFacts.of(scope, request.target(), seen, clock, progress);
         return switch (request.destination()) {
             case Undecided _ -> throw new IllegalArgumentException("a restore needs a destination");
             case ToFile(var file) -> planFile(request, sources, file);

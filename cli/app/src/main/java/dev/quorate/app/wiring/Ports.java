@@ -49,7 +49,8 @@ public record Ports(
                 root -> ManagerState.open(root),
                 (address, settings) -> Stores.open(address, settings),
                 EtcdInstaller.on(Machine.current().withVariables(variables)),
-                (binaries, snapshot) -> new EtcdutlRestore(binaries, snapshot),
+                (binaries, snapshot, justVerified) ->
+                        EtcdutlRestore.forSnapshot(binaries, snapshot, justVerified),
                 ProcessorTime.SYSTEM,
                 () -> new SecureRandom().nextLong());
     }

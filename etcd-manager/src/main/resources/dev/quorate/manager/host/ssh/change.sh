@@ -254,6 +254,8 @@ quarantine() {
         systemctl daemon-reload
         systemctl reset-failed "$unit" 2>/dev/null || true
     fi
+    # Only an in-place restore still needs the data that it has staged.
+    case $1 in *-before-restore*) ;; *) discard_staged ;; esac
     has_data=
     case $(stat -c %F "$data/member" 2>&1) in *'No such file or directory'*) ;; *) has_data=yes ;; esac
     [ -n "$has_data" ] || [ -e "$record" ] || return 0

@@ -1,0 +1,94 @@
+package dev.quorate.manager.apply;
+
+import dev.quorate.manager.host.Host;
+import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+
+import java.io.IOException;
+import java.lang.annotation.Target;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Prepares the data of all members of a managed cluster together, and uploads it to all servers at
+/// once. Each step of the planner then only renames a directory. A step that is repeated prepares
+/// its data again.
+public final class StagedMembers implements RestoredData {
+    private final RestoredData tool;
+    private final ManagedSpec spec;
+    private final Host hosts;
+    private final FanOut fanOut;
+    private final Map<String, Path> prepared = new HashMap<>();
+    private List<Placement> deferred = List.of();
+
+    /// @param hosts must be fenced with the operation lock
+    public StagedMembers(RestoredData tool, ManagedSpec spec, Host hosts, FanOut fanOut) {
+        this.tool = tool;
+        this.spec = spec;
+        this.hosts = hosts;
+        this.fanOut = fanOut;
+    }
+
+    /// Stages these members when the first step asks for data. The planner has accepted the hosts
+    /// by then.
+    public StagedMembers atFirstStep(List<Placement> members) {
+        deferred = members;
+        return this;
+    }
+
+    /// Stages these members now.
+    public void stage(List<Placement> members, List<Peer> peers, String incarnation)
+            throws IOException, InterruptedException {
+        var targets = new ArrayList<Target>();
+        for (Placement member : members) {
+            HostSpec host = host(member);
+            targets.add(new Target(member.member(), tool.workDirectory(host), !host.local()));
+        }
+        List<Path> directories = tool.prepareAll(targets, peers, incarnation);
+        for (int i = 0; i < members.size(); i++) {
+            prepared.put(members.get(i).member(), directories.get(i));
+        }
+        fanOut.forEach(
+                members,
+                member ->
+                        hosts.stageData(
+                                host(member),
+                                directories.get(members.indexOf(member)).resolve("member")));
+    }
+
+    /// Deletes the data that was uploaded for a member, unless a step has taken it.
+    public void discard(Placement member) throws IOException {
+        if (prepared.remove(member.member()) != null) {
+            hosts.discardStaged(host(member));
+        }
+    }
+
+    private HostSpec host(Placement member) {
+        return spec.host(member.host()).orElseThrow();
+    }
+
+    @Override
+    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+            throws IOException, InterruptedException {
+        List<Placement> members = deferred;
+        deferred = List.of();
+        stage(members, peers, incarnation);
+        Path directory = prepared.remove(member);
+        return directory != null ? directory : tool.prepare(member, peers, incarnation, near);
+    }
+
+    @Override
+    public Path workDirectory(HostSpec host) throws IOException {
+        return tool.workDirectory(host);
+    }
+
+    @Override
+    public void delete(String member, Path near) throws IOException, InterruptedException {
+        tool.delete(member, near);
+    }
+}
