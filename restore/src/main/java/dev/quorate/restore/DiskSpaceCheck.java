@@ -19,7 +19,9 @@ import java.util.Objects;
 /// @param bytes the size of the snapshot, and of each member's copy
 /// @param file the location of the rebuilt snapshot
 /// @param members one directory for each member that has no data yet; it need not exist
-public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
+/// @param uploads the number of members on other machines. Their data is prepared beside the
+///   snapshot, and shares one database.
+public record DiskSpaceCheck(long bytes, Path file, List<Path> members, int uploads) {
 
     /// Returns the space needed for the rebuilt snapshot and the data directories of the members.
     public static long bytesFor(long bytes, int members) {
@@ -38,6 +40,11 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members) {
         var parts = new ArrayList<Part>();
         parts.add(new Part(file, bytes));
         members.forEach(member -> parts.add(new Part(member, memberBytes(bytes))));
+        if (uploads > 0) {
+            // The database of a local member is never shared.
+            long databases = members.isEmpty() ? 1 : uploads;
+            parts.add(new Part(file, databases * bytes + uploads * EtcdutlRestore.WAL_BYTES));
+        }
         require(parts);
     }
 

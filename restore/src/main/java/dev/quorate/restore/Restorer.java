@@ -212,18 +212,17 @@ public record Restorer(
     public static void requireSpace(RestorePlan plan, ManagedSpec spec, Path scratch)
             throws IOException {
         var places = new ArrayList<Path>();
+        int uploads = 0;
         for (var placement : Placement.initial(spec)) {
             var host = spec.host(placement.host()).orElseThrow();
             if (!host.local()) {
-                // The data for servers is prepared here, for one at a time.
-                if (!places.contains(scratch)) {
-                    places.add(scratch);
-                }
+                uploads++;
             } else if (!Files.exists(host.localDataDir().resolve("member"))) {
                 places.add(RestoredData.near(host));
             }
         }
-        new DiskSpaceCheck(SnapshotRebuilder.bytesMax(plan), scratch, places).requireSpace();
+        new DiskSpaceCheck(SnapshotRebuilder.bytesMax(plan), scratch, places, uploads)
+                .requireSpace();
         SnapshotRebuilder.requireSpace(plan, scratch, scratch);
     }
 

@@ -13,9 +13,11 @@ import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.ReplacementSnapshot;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.verify.RestoreVerification;
@@ -56,32 +58,40 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
 
     /// Builds and verifies a new snapshot.
     ///
-    /// @param hosts the hosts in the spec that receive it, if any
-    public void build(SnapshotRebuilder source, List<HostSpec> hosts, TransferListener transfer)
+    /// @param members the members that receive it
+    public void build(
+            SnapshotRebuilder source,
+            ClusterSpec spec,
+            List<Intent.Placement> members,
+            TransferListener transfer)
             throws IOException, InterruptedException {
         var scratch = ScratchDirectory.at(cluster.state().scratch());
         file = scratch.newFile();
         kept = false;
-        requireSpace(source.plan(), hosts, scratch.directory());
+        requireSpace(source.plan(), spec, members, scratch.directory());
         rebuilt =
                 Optional.of(source.writeTo(file, scratch, scratch, transfer).snapshot().rebuilt());
     }
 
     /// Checks the space on this machine for [#build] and for the data that is prepared from the
     /// file.
-    public static void requireSpace(RestorePlan plan, List<HostSpec> hosts, Path scratch)
+    public static void requireSpace(
+            RestorePlan plan, ClusterSpec spec, List<Intent.Placement> members, Path scratch)
             throws IOException {
         var places = new ArrayList<Path>();
-        for (HostSpec host : hosts) {
-            if (host.local()) {
-                places.add(RestoredData.near(host));
+        for (Intent.Placement member : members) {
+            Optional<HostSpec> local = spec.host(member.host()).filter(HostSpec::local);
+            if (local.isPresent()) {
+                places.add(RestoredData.near(local.get()));
             }
         }
-        // The data for servers is prepared here, for one at a time.
-        if (places.isEmpty() || places.size() < hosts.size()) {
-            places.add(scratch);
-        }
-        new DiskSpaceCheck(SnapshotRebuilder.bytesMax(plan), scratch, places).requireSpace();
+
+        new DiskSpaceCheck(
+                        SnapshotRebuilder.bytesMax(plan),
+                        scratch,
+                        places,
+                        members.size() - places.size())
+                .requireSpace();
         SnapshotRebuilder.requireSpace(plan, scratch, scratch);
     }
 

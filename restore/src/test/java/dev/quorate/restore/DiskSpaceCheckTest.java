@@ -21,10 +21,11 @@ class DiskSpaceCheckTest {
         var third = Files.getFileStore(root).getUsableSpace() / 3;
         var one = root.resolve("data/dev");
 
-        assertThatCode(new DiskSpaceCheck(third, root, List.of())::requireSpace)
+        assertThatCode(new DiskSpaceCheck(third, root, List.of(), 0)::requireSpace)
                 .doesNotThrowAnyException();
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(new DiskSpaceCheck(third, root, List.of(one, one, one))::requireSpace)
+                .isThrownBy(
+                        new DiskSpaceCheck(third, root, List.of(one, one, one), 0)::requireSpace)
                 .satisfies(refusal ->
                         assertThat(refusal.details())
                                 .containsEntry("requiredBytes", 4 * third + 3 * 128_000_000L));

@@ -13,6 +13,22 @@ public interface TransferListener extends NoticeListener {
     /// Reports that this many more bytes were transferred.
     void transferred(long bytes);
 
+    /// Returns a listener for work beside the transfer whose progress is shown.
+    default TransferListener onlyNotices() {
+        return new TransferListener() {
+            @Override
+            public void started(String phase, long bytes) {}
+
+            @Override
+            public void transferred(long bytes) {}
+
+            @Override
+            public void report(Kind kind, String message) {
+                TransferListener.this.report(kind, message);
+            }
+        };
+    }
+
     static TransferListener none() {
         return new TransferListener() {
             @Override

@@ -250,7 +250,9 @@ public final class DrillRunner {
             try (var served =
                     KeyValueClient.of(cluster.endpoints(), cluster.credentials(), READ_DEADLINE)) {
                 var kept = new BackupKeys(inputs.rebuild(), KeyScope.all());
-                var comparison = new KeyVerifier(kept, served, verification.revision()).compare();
+                var comparison =
+                        new KeyVerifier(kept, served, verification.revision())
+                                .compare(key -> objects.add(key.key(), key.value()));
                 keys = comparison.keys();
                 problem =
                         comparison
@@ -261,7 +263,7 @@ public final class DrillRunner {
                                                 comparison.differing(),
                                                 listeners.transfer()));
                 if (problem.isEmpty()) {
-                    kept.forEach(key -> objects.add(key.key(), key.value()));
+
                     problem =
                             objects.result()
                                     .filter(found -> found.undecryptable() > 0)

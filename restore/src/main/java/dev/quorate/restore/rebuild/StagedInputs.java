@@ -1,5 +1,6 @@
 package dev.quorate.restore.rebuild;
 
+import dev.quorate.BackgroundTask;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.ScratchDirectory;
@@ -25,6 +26,9 @@ import java.util.stream.Collectors;
 public final class StagedInputs implements AutoCloseable {
     /// The TTL for a lease that ended before the archiver could query it.
     private static final long LEASE_SECONDS_ASSUMED = 3600;
+
+    /// A smaller snapshot arrives at once, and the progress of the changes says more.
+    private static final long OVERLAPPED_BYTES_MIN = 1 << 20;
 
     private final Path baseFile;
     private final Path eventFile;
@@ -56,17 +60,18 @@ public final class StagedInputs implements AutoCloseable {
         }
     }
 
-    /// Fetches the changes first, because they determine which snapshot is needed.
     private void download(
             RestoreRepository source,
             RestoreChain chain,
             ScratchDirectory scratch,
             TransferListener listener)
             throws IOException, InterruptedException {
-        changes = StagedChanges.fetch(source, chain, eventFile, scratch, listener);
         try {
-            source.backups().stage(chain().base().manifest(), baseFile, listener);
+            downloadBoth(source, chain, scratch, listener);
         } catch (OperatorException damaged) {
+            if (changes == null) {
+                throw damaged;
+            }
             var left = source.without(chain().base());
             var other = left.fallbackFor(chain());
             boolean onlyThisBackup =
@@ -88,6 +93,39 @@ public final class StagedInputs implements AutoCloseable {
         base = SnapshotFile.open(baseFile);
         baseDigest = source.backups().keyspaceDigest(chain().base().manifest());
         mismatchAllowed = source.catalog().mismatchAllowed();
+    }
+
+    /// Fetches the snapshot while the changes are fetched and indexed. A damaged segment can call
+    /// for another snapshot, which is then fetched afterward.
+    private void downloadBoth(
+            RestoreRepository source,
+            RestoreChain planned,
+            ScratchDirectory scratch,
+            TransferListener listener)
+            throws IOException, InterruptedException {
+        if (planned.base().manifest().stored().bytes() < OVERLAPPED_BYTES_MIN) {
+            changes = StagedChanges.fetch(source, planned, eventFile, scratch, listener);
+        } else {
+            try (var snapshot =
+                    new BackgroundTask<>(
+                            "fetch-snapshot", () -> fetchBase(source, planned, listener))) {
+                changes =
+                        StagedChanges.fetch(
+                                source, planned, eventFile, scratch, listener.onlyNotices());
+                if (chain().base().equals(planned.base())) {
+                    var _ = snapshot.get();
+                    return;
+                }
+            }
+            Files.deleteIfExists(baseFile);
+        }
+        var _ = fetchBase(source, chain(), listener);
+    }
+
+    private Path fetchBase(RestoreRepository source, RestoreChain chain, TransferListener listener)
+            throws IOException {
+        source.backups().stage(chain.base().manifest(), baseFile, listener);
+        return baseFile;
     }
 
     private StagedChanges changes() {

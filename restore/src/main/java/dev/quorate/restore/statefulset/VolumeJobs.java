@@ -86,7 +86,7 @@ final class VolumeJobs {
         var files = Upload.of(member, "member");
         run(
                 pod,
-                List.of("chunked", "stage", incarnation, files.checksums()),
+                List.of("chunked", "stage", incarnation, Upload.TRAILING_CHECKSUMS),
                 Optional.of(files),
                 OutputStream.nullOutputStream());
     }

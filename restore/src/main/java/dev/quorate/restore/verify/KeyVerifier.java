@@ -2,7 +2,8 @@ package dev.quorate.restore.verify;
 
 import dev.quorate.KeyText;
 import dev.quorate.ThreadFailure;
-import dev.quorate.io.Sha256;
+import dev.quorate.backup.snapshot.mvcc.KeyValue;
+import dev.quorate.backup.snapshot.mvcc.KeyspaceDigest;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
@@ -10,8 +11,6 @@ import dev.quorate.restore.keys.BackupKey;
 import dev.quorate.restore.keys.BackupKeys;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -25,15 +24,15 @@ import java.util.function.Consumer;
 /// Reads every key from a restored cluster and compares its value, revisions, version and lease
 /// with the backup.
 ///
-/// The two sides are ordered differently, so it compares sums of per-key hashes. Only on a mismatch
-/// does it check individual keys, to name a few.
+/// The two sides are ordered differently, so it compares keyspace digests. Only on a mismatch does
+/// it check individual keys, to name a few.
 ///
 /// A random sample of the backup's keys divides the key space into ranges of about one page, which
 /// keeps the time linear. The ranges are contiguous and unbounded at both ends, so they include any
 /// key that is not in the backup.
 public final class KeyVerifier {
     private static final int NAMED_MAX = 5;
-    private static final int HASH_LONGS = 4;
+
     private static final int READERS = 3;
 
     /// The mean size of a range. Each key counts with some overhead, which limits their number.
@@ -91,11 +90,18 @@ public final class KeyVerifier {
     public record Comparison(long keys, Optional<String> problem, String differing) {}
 
     public Comparison compare() throws IOException, InterruptedException, EtcdException {
+        return compare(_ -> {});
+    }
+
+    /// @param visitor also receives each key of the backup, which saves another pass over it
+    public Comparison compare(BackupKeys.Visitor visitor)
+            throws IOException, InterruptedException, EtcdException {
         var wanted = new Sum();
         var ends = new ArrayList<byte[]>();
         var random = new SplittableRandom(revision);
         backupKeys.forEach(key -> {
             wanted.add(key);
+            visitor.visit(key);
             if (random.nextInt(RANGE_BYTES)
                             < KEY_OVERHEAD_BYTES + key.key().length + key.value().length
                     && !Arrays.equals(key.key(), LOWEST)) {
@@ -181,37 +187,31 @@ public final class KeyVerifier {
         }
     }
 
-    /// An order-independent sum of hashes. The words are added separately, so that an extra key and
-    /// a missing key do not cancel out.
+    /// Computes the [KeyspaceDigest] of some keys, and counts them.
     private static final class Sum {
-        private final long[] parts = new long[HASH_LONGS];
-        private final MessageDigest sha256 = Sha256.newDigest();
+        private long digest;
         private long keys;
 
         void add(BackupKey key) {
             keys++;
-            sha256.update(
-                    ByteBuffer.allocate(5 * Long.BYTES)
-                            .putLong(key.key().length)
-                            .putLong(key.createRevision())
-                            .putLong(key.modRevision())
-                            .putLong(key.version())
-                            .putLong(key.lease())
-                            .array());
-            sha256.update(key.key());
-            var hash = ByteBuffer.wrap(sha256.digest(key.value())).asLongBuffer();
-            for (int i = 0; i < HASH_LONGS; i++) {
-                parts[i] += hash.get(i);
-            }
+            digest +=
+                    KeyspaceDigest.term(
+                            new KeyValue(
+                                    key.key(),
+                                    key.createRevision(),
+                                    key.modRevision(),
+                                    key.version(),
+                                    key.value(),
+                                    key.lease()));
         }
 
         void add(Sum other) {
             keys += other.keys;
-            Arrays.setAll(parts, i -> parts[i] + other.parts[i]);
+            digest += other.digest;
         }
 
         boolean sameAs(Sum other) {
-            return keys == other.keys && Arrays.equals(parts, other.parts);
+            return keys == other.keys && digest == other.digest;
         }
     }
 }

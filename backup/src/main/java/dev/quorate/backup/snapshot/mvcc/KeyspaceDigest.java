@@ -57,6 +57,11 @@ public final class KeyspaceDigest implements AutoCloseable {
         }
     }
 
+    /// Returns the term of a key that a client has read.
+    public static long term(KeyValue key) {
+        return FINGERPRINT.hashBytes(key.encode()).asLong();
+    }
+
     /// Returns the digest without the staged changes.
     public long value() {
         return sum;

@@ -188,12 +188,9 @@ public final class InPlaceRun {
     private void buildSnapshot(ScratchSnapshot source, Work work)
             throws IOException, InterruptedException {
 
-        List<HostSpec> hosts =
-                work.members().stream()
-                        .flatMap(member -> cluster.spec().host(member.host()).stream())
-                        .toList();
         try (var transfer = progress.transfer()) {
-            source.build(planner.rebuilder(work.source()), hosts, transfer);
+            source.build(
+                    planner.rebuilder(work.source()), cluster.spec(), work.members(), transfer);
         }
     }
 

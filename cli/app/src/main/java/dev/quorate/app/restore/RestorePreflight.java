@@ -19,7 +19,6 @@ import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RestorePlan;
@@ -155,11 +154,8 @@ public record RestorePreflight(
         if (!Files.isWritable(scratch)) {
             throw new AccessDeniedException(scratch.toString());
         }
-        List<HostSpec> hosts =
-                request.placements().stream()
-                        .flatMap(member -> spec.host(member.host()).stream())
-                        .toList();
-        ScratchSnapshot.requireSpace(plan, hosts, scratch);
+
+        ScratchSnapshot.requireSpace(plan, spec, request.placements(), scratch);
     }
 
     private Path scratch() throws IOException {

@@ -167,7 +167,7 @@ public record ExternalNode(
         var files = Upload.of(member, "member");
         run(
                 "upload the restored data",
-                List.of("stage", incarnation, files.checksums()),
+                List.of("stage", incarnation, Upload.TRAILING_CHECKSUMS),
                 files,
                 CALL_MAX.plus(files.transferTime()),
                 Optional.empty());

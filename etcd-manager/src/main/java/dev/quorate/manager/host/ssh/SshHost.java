@@ -338,7 +338,7 @@ public final class SshHost implements Hosts {
     private void move(HostSpec host, Path preparedMember, String action, String function)
             throws IOException {
         var files = Upload.of(preparedMember, "member");
-        upload(host, action, files, function, files.checksums());
+        upload(host, action, files, function, Upload.TRAILING_CHECKSUMS);
         DurableFiles.deleteTree(preparedMember);
     }
 

@@ -1,5 +1,7 @@
 package dev.quorate.manager.host.ssh;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.quorate.io.Sha256;
 
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -7,11 +9,16 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.compressors.gzip.GzipCompressorOutputStream;
 import org.apache.commons.compress.compressors.gzip.GzipParameters;
 
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -22,6 +29,11 @@ import java.util.zip.DeflaterOutputStream;
 ///
 /// @param name the name of `source` in the archive
 public record Upload(Path source, String name, List<Path> files) implements SshConnection.Payload {
+    /// Tells `unpack` in `files.sh` to use the digests at the end of the archive. They are computed
+    /// while the files are sent.
+    public static final String TRAILING_CHECKSUMS = "-";
+
+    private static final int BUFFER_BYTES = 1 << 16;
     private static final long BYTES_PER_SECOND_MIN = 100_000;
     private static final int SAMPLE_BYTES = 4 << 20;
 
@@ -29,15 +41,6 @@ public record Upload(Path source, String name, List<Path> files) implements SshC
         try (var tree = Files.walk(source)) {
             return new Upload(source, name, tree.filter(Files::isRegularFile).toList());
         }
-    }
-
-    /// Returns the input of `sha256sum -c`.
-    public String checksums() throws IOException {
-        var lines = new StringBuilder();
-        for (var file : files) {
-            lines.append(Sha256.of(file)).append("  ").append(nameOf(file)).append('\n');
-        }
-        return lines.toString();
     }
 
     private String nameOf(Path file) {
@@ -73,18 +76,35 @@ public record Upload(Path source, String name, List<Path> files) implements SshC
     public void writeTo(OutputStream out) throws IOException {
         var fast = new GzipParameters();
         fast.setCompressionLevel(compressible() ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
-        fast.setBufferSize(1 << 16);
-        try (var tar = new TarArchiveOutputStream(new GzipCompressorOutputStream(out, fast))) {
+        fast.setBufferSize(BUFFER_BYTES);
+        // Tar writes records of 512 bytes, and each write to the compressor is a native call.
+        try (var tar =
+                new TarArchiveOutputStream(
+                        new BufferedOutputStream(
+                                new GzipCompressorOutputStream(out, fast), BUFFER_BYTES))) {
             tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_STAR);
-            for (var file : files) {
-                var entry = new TarArchiveEntry(nameOf(file));
-                entry.setSize(Files.size(file));
-                entry.setMode(0600);
-                entry.setModTime(0);
-                tar.putArchiveEntry(entry);
-                Files.copy(file, tar);
-                tar.closeArchiveEntry();
+            var checksums = new StringBuilder();
+            for (Path file : files) {
+                MessageDigest digest = Sha256.newDigest();
+                try (var content = new DigestInputStream(Files.newInputStream(file), digest)) {
+                    add(tar, nameOf(file), Files.size(file), content);
+                }
+                checksums.append(Sha256.of(digest)).append("  ").append(nameOf(file)).append('\n');
             }
+            byte[] list = checksums.toString().getBytes(UTF_8);
+            add(tar, "SHA256SUMS", list.length, new ByteArrayInputStream(list));
         }
+    }
+
+    private static void add(
+            TarArchiveOutputStream tar, String name, long bytes, InputStream content)
+            throws IOException {
+        var entry = new TarArchiveEntry(name);
+        entry.setSize(bytes);
+        entry.setMode(0600);
+        entry.setModTime(0);
+        tar.putArchiveEntry(entry);
+        content.transferTo(tar);
+        tar.closeArchiveEntry();
     }
 }

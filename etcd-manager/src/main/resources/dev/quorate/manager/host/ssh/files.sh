@@ -185,10 +185,14 @@ is_unused() {
 }
 
 # unpack DIRECTORY CHECKSUMS. Unpacks standard input into a new directory, and stays there. Returns 1 on a mismatch.
+# CHECKSUMS is input for sha256sum, or a hyphen for the list at the end of the archive.
 unpack() {
+    local checksums="$2"
     enter_new "$1"
     tar -xz --no-same-owner || exit
-    printf %s "$2" | sha256sum --status -c
+    [ "$checksums" != - ] || checksums=$(cat ./SHA256SUMS) || return 1
+    rm -f ./SHA256SUMS
+    printf %s "$checksums" | sha256sum --status -c
 }
 
 # hand_over OWNER MODE. Makes the unpacked files durable, and gives them to etcd's account, if OWNER is not empty. The
