@@ -169,7 +169,7 @@ class PlantedLinksIT {
         var calls =
                 """
                 volume() { run /var/lib/etcd $DATA $WAL "$@"; }
-                volume stage b "$(wc -c </run/upload.tar.gz)" "$SUMS"
+                volume stage b "$SUMS"
                 volume swap b a
                 volume started
                 volume facts | grep -x '. b started'
@@ -188,7 +188,7 @@ class PlantedLinksIT {
                         """
                         mkdir member volume; echo new >member/db; tar -czf upload member
                         volume() { bash --posix script "$PWD/volume" "$PWD/volume/etcd/data" - "$@" <upload; }
-                        volume stage b "$(wc -c <upload)" "$(sha256sum member/db)"
+                        volume stage b "$(sha256sum member/db)"
                         volume swap b a
                         """);
 

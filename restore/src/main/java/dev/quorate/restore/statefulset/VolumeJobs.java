@@ -19,7 +19,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URLEncoder;
 import java.nio.file.Files;
@@ -77,7 +76,7 @@ final class VolumeJobs {
     /// Returns the function's output.
     String call(EtcdPod pod, String... call) throws IOException, InterruptedException {
         var out = new ByteArrayOutputStream();
-        run(pod, List.of(call), InputStream.nullInputStream(), out);
+        run(pod, List.of(call), Optional.empty(), out);
         return out.toString(UTF_8).strip();
     }
 
@@ -85,19 +84,11 @@ final class VolumeJobs {
     void stage(EtcdPod pod, String incarnation, Path member)
             throws IOException, InterruptedException {
         var files = Upload.of(member, "member");
-        var archive = member.resolveSibling("member.tar.gz");
-        files.writeTo(DiskReserve.output(archive));
-        try (var in = Files.newInputStream(archive)) {
-            run(
-                    pod,
-                    List.of(
-                            "stage",
-                            incarnation,
-                            Long.toString(Files.size(archive)),
-                            files.checksums()),
-                    in,
-                    OutputStream.nullOutputStream());
-        }
+        run(
+                pod,
+                List.of("chunked", "stage", incarnation, files.checksums()),
+                Optional.of(files),
+                OutputStream.nullOutputStream());
     }
 
     /// Downloads a `member` directory. The log is copied last, because etcd does not start on a
@@ -108,11 +99,7 @@ final class VolumeJobs {
         try {
             for (var part : List.of("snap", "wal")) {
                 try (var out = DiskReserve.output(archive)) {
-                    run(
-                            pod,
-                            List.of("copy", part, quarantine.orElse(".")),
-                            InputStream.nullInputStream(),
-                            out);
+                    run(pod, List.of("copy", part, quarantine.orElse(".")), Optional.empty(), out);
                 }
                 TarExtractor.unpack(archive, 0, target.resolve(part));
             }
@@ -121,7 +108,7 @@ final class VolumeJobs {
         }
     }
 
-    private void run(EtcdPod pod, List<String> call, InputStream in, OutputStream out)
+    private void run(EtcdPod pod, List<String> call, Optional<Upload> input, OutputStream out)
             throws IOException, InterruptedException {
         var places =
                 Stream.of(
@@ -136,7 +123,7 @@ final class VolumeJobs {
                                 Collectors.joining(
                                         "",
                                         "exec?container=volume&stdout=1&stderr=1&stdin="
-                                                + (in.available() > 0),
+                                                + input.isPresent(),
                                         ""));
         var errors = new ByteArrayOutputStream();
         var status = new ByteArrayOutputStream();
@@ -149,7 +136,9 @@ final class VolumeJobs {
                                 query,
                                 (channel, bytes) -> channels.get(channel).write(bytes));
                 var _ = Waiting.on("the volume of pod " + pod.name())) {
-            stream.send(in);
+            if (input.isPresent()) {
+                ChunkedUpload.send(input.get(), stream);
+            }
             stream.awaitEnd(CALL_MAX);
         } catch (IOException failed) {
             // This machine has no room for the output, which is no fault of the volume.

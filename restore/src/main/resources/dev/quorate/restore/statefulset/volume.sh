@@ -67,13 +67,19 @@ new_owner() {
     owner_of "$directory"
 }
 
-# stage INCARNATION BYTES CHECKSUMS. Unpacks standard input, which Kubernetes never closes.
+# chunked FUNCTION ARGUMENT... Kubernetes never closes standard input. So each chunk follows a line with its length,
+# and an empty chunk ends the function's input.
+chunked() {
+    while read -r bytes && [ "$bytes" != 0 ]; do head -c "$bytes"; done | "$@"
+}
+
+# stage INCARNATION CHECKSUMS. Unpacks standard input.
 stage() {
     discard
     owner=$(new_owner)
     make_directory "$home" 0770 "$owner"
     make_directory "$logs" 0770 "$owner"
-    head -c "$2" | stage_member "$home/quorate-staged-$1" "${wal:+$logs/quorate-staged-$1.wal}" "$owner" g+rwX "$1" "$3"
+    stage_member "$home/quorate-staged-$1" "${wal:+$logs/quorate-staged-$1.wal}" "$owner" g+rwX "$1" "$2"
 }
 
 # swap INCARNATION OLD_INCARNATION. The marked member directory is installed last. etcd would replay an old log onto
