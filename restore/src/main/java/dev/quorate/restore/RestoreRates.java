@@ -42,7 +42,19 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     ///
     /// @param firstGuess whether default rates were used because no similar restore has been
     ///   measured
-    public record Estimate(Phases phases, boolean firstGuess) {}
+    public record Estimate(Phases phases, boolean firstGuess) {
+        /// Adds a wait to the start phase.
+        public Estimate withWait(Duration wait) {
+            return new Estimate(
+                    new Phases(
+                            phases.fetch(),
+                            phases.rebuild(),
+                            phases.install(),
+                            phases.start().plus(wait),
+                            phases.verify()),
+                    firstGuess);
+        }
+    }
 
     public RestoreRates {
         phases = phases == null ? Map.of() : phases;

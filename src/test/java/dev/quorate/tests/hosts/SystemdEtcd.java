@@ -193,6 +193,24 @@ public final class SystemdEtcd implements AutoCloseable {
                 .collect(Collectors.joining("\n"));
     }
 
+    /// Restarts a [Style#KUBESPRAY] cluster with Kubespray's election timeout and initial
+    /// corruption check. They are not the default here, because they slow every election and
+    /// restart.
+    public void useKubesprayTiming(String version) {
+        String check =
+                version.startsWith("3.5.")
+                        ? "ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=True"
+                        : "ETCD_FEATURE_GATES=InitialCorruptCheck=true";
+        for (TestHost node : nodes()) {
+            append(
+                    node,
+                    "/etc/etcd.env",
+                    "ETCD_ELECTION_TIMEOUT=5000\nETCD_HEARTBEAT_INTERVAL=250\n" + check);
+            node.succeed("systemctl restart " + style.unit);
+        }
+        nodes().forEach(this::awaitHealthy);
+    }
+
     public static void append(TestHost node, String file, String text) {
         node.succeed(
                 "install -d \"$(dirname %2$s)\"; echo %1$s >>%2$s"

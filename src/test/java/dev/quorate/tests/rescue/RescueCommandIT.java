@@ -2,13 +2,16 @@ package dev.quorate.tests.rescue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.PlainMember;
+import dev.quorate.tests.fixture.Quorate;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +33,7 @@ import java.util.stream.Collectors;
 class RescueCommandIT {
     private static final String VERSION = "3.6.16";
 
+    @RegisterExtension final Quorate quorate = Quorate.forEachTest();
     @TempDir Path scratch;
 
     @Test
@@ -99,6 +103,49 @@ class RescueCommandIT {
         var shell = new ProcessBuilder("sh", "-ec", script).redirectErrorStream(true).start();
         var output = shell.inputReader().readAllAsString();
         assertThat(shell.waitFor()).as("%s%n%s", script, output).isZero();
+    }
+
+    @Test
+    void printsTheUnitAndTheResetOfTheK3sServerThatHasTheData() throws Exception {
+        assumeTrue(
+                new ProcessBuilder("unshare", "-m", "test", "-d", "/etc/systemd/system")
+                                .start()
+                                .waitFor()
+                        == 0,
+                "needs root to mount the unit");
+        Path units = Files.createDirectory(scratch.resolve("units"));
+        Files.writeString(
+                units.resolve("k3s-edge.service"), "ExecStart=/bin/k3s server -d " + scratch);
+        Path data = Files.createDirectories(scratch.resolve("server/db")).resolve("etcd");
+        List<String> onServer =
+                List.of(
+                        "unshare",
+                        "-m",
+                        "sh",
+                        "-ec",
+                        "mount --bind \"$0\" /etc/systemd/system; exec \"$@\"",
+                        units.toString());
+        String[] rescue = {"dr", "rescue", data.toString(), "--to-file", file().toString()};
+        try (var etcd = start()) {
+            etcd.etcdctl("put", "key", "value");
+            Files.createSymbolicLink(data, etcd.member(1).dataDirectory());
+            assertThat(quorate.startThrough(onServer, rescue).await().expect(2).err())
+                    .contains("in use", "systemctl stop k3s-edge");
+            etcd.member(1).kill();
+
+            String printed = quorate.startThrough(onServer, rescue).await().expect(0).out();
+
+            assertThat(printed)
+                    .contains(
+                            "systemctl stop k3s-edge",
+                            "--cluster-reset-restore-path=/root/etcd-restore.db",
+                            scratch + "/server")
+                    .doesNotContain("systemctl stop etcd", "kubelet");
+            String copy =
+                    printed.replaceFirst("(?s).*quorate (restore run [^\\n]*).*", "$1")
+                            .replace(" /root/", " " + scratch + "/");
+            assertThat(quorate.succeed(copy.split(" ")).err()).contains("bumped to");
+        }
     }
 
     @Test

@@ -378,10 +378,52 @@ class S3EnvironmentIT {
                             KEYS + "AWS_ENDPOINT_URL_S3=" + server.endpoint(),
                             "cluster create --yes -f " + file)
                     .expect(0);
+            assertThat(
+                            run(
+                                            KEYS + "AWS_REGION=eu-west-3",
+                                            "cluster apply -c prod --dry-run -f " + file)
+                                    .expect(0)
+                                    .out())
+                    .contains("is up to date");
         }
 
         assertThat(Files.readAllLines(quorate.stateRoot().resolve("clusters/prod/cluster.yaml")))
                 .filteredOn(line -> line.contains(server.endpoint().toString()))
                 .hasSize(2);
+    }
+
+    @Test
+    void keepsStoredServerSettingsUntilAnotherServerIsNamed(@TempDir Path work) throws Exception {
+        run(KEYS, "certs signing-key --out " + work.resolve("key")).expect(0);
+        String endpoint = "AWS_ENDPOINT_URL=" + tls.endpoint();
+        String first = register(work, trust + "AWS_REGION=GRA " + endpoint);
+        assertThat(first).contains(tls.endpoint().toString(), "GRA", "caFile");
+
+        assertThat(register(work, "")).isEqualTo(first);
+        assertThat(register(work, "AWS_REGION=SBG " + endpoint))
+                .isEqualTo(first.replace("GRA", "SBG"));
+        assertThat(register(work, "AWS_ENDPOINT_URL=" + server.endpoint()))
+                .contains(server.endpoint().toString())
+                .doesNotContain("SBG", "caFile");
+    }
+
+    /// Registers the same file, and returns the stored spec.
+    private String register(Path work, String variables) throws Exception {
+        Path file =
+                Files.writeString(
+                        work.resolve("kept.yaml"),
+                        """
+                        apiVersion: quorate.dev/v1
+                        kind: EtcdCluster
+                        metadata: {name: kept}
+                        spec:
+                          external: {endpoints: ["http://127.0.0.1:1"]}
+                          backup: {store: "s3://backups/kept"}
+                        """);
+        run(
+                        KEYS + variables,
+                        "cluster adopt -f %s --signing-key %s".formatted(file, work.resolve("key")))
+                .expect(0);
+        return Files.readString(quorate.stateRoot().resolve("clusters/kept/cluster.yaml"));
     }
 }

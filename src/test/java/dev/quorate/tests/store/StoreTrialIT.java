@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.adoption.StoreTrial;
+import dev.quorate.app.cluster.StoreTrial;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.ObjectKey;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.S3Keys;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.ExternalEtcd;
@@ -194,6 +198,10 @@ class StoreTrialIT {
             adopt.addAll(etcd.adoptFlags());
             adopt.addAll(address().arguments());
 
+            assertThat(run(String.join(" ", adopt) + " --dry-run").expect(0).err())
+                    .contains("a dry run does not try to write");
+            assertOnlyRead();
+
             CommandRun refused = QUORATE.start(adopt.toArray(String[]::new)).await();
             refused.expectRefusal(11, "use --s3-sse AES256", "Nothing was registered.");
             assertThat(QUORATE.stateRoot().resolve("clusters/prod")).doesNotExist();
@@ -233,5 +241,81 @@ class StoreTrialIT {
                                 .formatted(directory)));
         assertThat(QUORATE.succeedInSubprocess(apply).err())
                 .contains("copies to the secondary store will fail");
+    }
+
+    @Test
+    void warnsAtTheCreationOfAManagedClusterAndRefusesAChange(@TempDir Path directory)
+            throws Exception {
+        proxy.setBehavior(StoreTrialIT::demandAes256);
+        Path file =
+                writeSpec(
+                        directory,
+                        "managed",
+                        "version: 3.6.16, members: 1, hosts: [{name: h1, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: '%s'}]"
+                                .formatted(
+                                        TestPorts.free(),
+                                        TestPorts.free(),
+                                        QUORATE.stateRoot().resolve("data/managed")));
+        assertThat(run("cluster create --dry-run -f " + file).expect(0).err())
+                .contains("a dry run does not try to write");
+        assertOnlyRead();
+        assertThat(run("cluster create -f " + file).expect(0).err())
+                .contains("backups may fail", "s3.sse to AES256");
+
+        Files.writeString(file, Files.readString(file).replace("/place-", "/moved-"));
+        String apply = "cluster apply -c managed --confirm managed -f " + file;
+        run(apply).expectRefusal(11, "s3.sse to AES256");
+        assertThat(QUORATE.stateRoot().resolve("clusters/managed/cluster.yaml"))
+                .content()
+                .doesNotContain("/moved-");
+        inject(is("GET .*moved-.*"), DENY);
+        run(apply + " --dry-run").expectRefusal(11, "cannot list objects");
+    }
+
+    @Test
+    void triesTheStoreOfAGivenKeyUntilItHasObjects(@TempDir Path directory) throws Exception {
+        Path key = directory.resolve("key.pem");
+        QUORATE.succeed("certs", "signing-key", "--out", key.toString());
+        String register =
+                "cluster adopt --signing-key %s -f %s"
+                        .formatted(
+                                key,
+                                writeSpec(
+                                        directory,
+                                        "pod",
+                                        "external: {endpoints: ['http://127.0.0.1:1']}"));
+        proxy.setBehavior(StoreTrialIT::demandAes256);
+        assertThat(run(register).expect(0).err()).contains("backups may fail", "s3.sse to AES256");
+
+        assertNothingIsLeft();
+        try (var store = STORES.open(address())) {
+            store.put(
+                    new ObjectKey("pod/cluster.json"),
+                    ObjectSource.of(new byte[1]),
+                    PutCondition.ALWAYS);
+        }
+        proxy.clearRequests();
+        assertThat(run(register).expect(0).err()).doesNotContain("may fail");
+        assertOnlyRead();
+    }
+
+    private Path writeSpec(Path directory, String name, String fields) throws IOException {
+        return Files.writeString(
+                directory.resolve("spec.yaml"),
+                """
+                apiVersion: quorate.dev/v1
+                kind: EtcdCluster
+                metadata: {name: %s}
+                spec: {%s, backup: {store: '%s', s3: {endpoint: '%s', pathStyle: true}}}
+                """
+                        .formatted(name, fields, address(), proxy.endpoint()));
+    }
+
+    private void assertOnlyRead() {
+        assertThat(proxy.requests()).isNotEmpty().allMatch(is("(GET|HEAD) .*"));
+    }
+
+    private static CommandRun run(String command) throws Exception {
+        return QUORATE.start(command.split(" ")).await();
     }
 }

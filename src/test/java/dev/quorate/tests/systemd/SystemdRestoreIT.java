@@ -27,6 +27,15 @@ class SystemdRestoreIT extends SystemdScenario {
                     + " sort | xargs stat -c '%n %s %a' | grep -v '.d '; cat /etc/default/etcd"
                     + " /etc/etcd.env /etc/main.yaml 2>&1 | sha256sum";
 
+    @Test
+    void estimatesTheOutageFromTheSettingsOfTheUnits() throws Exception {
+        start(Style.KUBESPRAY, AdoptedRelease.VERSION);
+        etcd.useKubesprayTiming(AdoptedRelease.VERSION);
+
+        assertThat(run(LATEST + " --dry-run").expect(0).err())
+                .contains("start 53s", "add about 50s to the outage");
+    }
+
     static List<Arguments> installations() {
         var eachStyle =
                 List.of(

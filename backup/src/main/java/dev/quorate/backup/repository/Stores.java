@@ -10,8 +10,10 @@ import dev.quorate.backup.store.s3.S3Store;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Opens a backup store by its address.
 public final class Stores {
@@ -55,6 +57,21 @@ public final class Stores {
         return address instanceof StoreAddress.S3 s3
                 ? new S3Environment(s3).completeAddress()
                 : address;
+    }
+
+    /// Completes the address of a bucket that is already in use. It keeps the stored settings that
+    /// neither the address nor the environment replaces, unless one of them names another server.
+    public static StoreAddress complete(StoreAddress.S3 address, StoreAddress.Options stored) {
+        StoreAddress.S3 completed = new S3Environment(address).completeAddress();
+        Optional<URI> endpoint = completed.options().endpoint();
+        if (endpoint.equals(stored.endpoint())) {
+            return completed.withDefaults(stored);
+        }
+        if (endpoint.isEmpty()) {
+            // The region and the CAs of this environment are meant for AWS.
+            return address.withDefaults(stored);
+        }
+        return completed;
     }
 
     /// Names what another machine needs to read a store, besides its [#complete] address.

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// The prompts and output of the commands that adopt an adopted cluster or change its spec.
 record AdoptionFlow(
@@ -57,6 +58,7 @@ record AdoptionFlow(
                 .forEach(warning ->
                         Text.wrapped("warning: " + warning, "         ").forEach(terminal::note));
         if (change.dryRun) {
+            service.previewStores(Optional.empty(), plan.spec(), terminal);
             terminal.print(
                     found,
                     format,
@@ -120,6 +122,7 @@ record AdoptionFlow(
         PlanView.printChanges(terminal, cluster, cluster.spec(), desired);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
+            service.previewStores(Optional.of(cluster.spec()), desired, terminal);
             terminal.print(
                     new Outcome(cluster.name(), false, changes),
                     format,

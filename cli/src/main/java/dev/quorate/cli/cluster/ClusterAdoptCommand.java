@@ -73,7 +73,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             names = {"-f", "--file"},
             paramLabel = "FILE",
             description =
-                    "Register the cluster in this spec without connecting. Requires --signing-key.")
+                    "Register the cluster in this spec without connecting to etcd. Requires"
+                            + " --signing-key.")
     private @Nullable Path file;
 
     @Option(
@@ -158,7 +159,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         var result =
                 change.dryRun
                         ? "Would register cluster \"%s\". Nothing was changed."
-                        : "Cluster \"%s\" registered; etcd and the backup store were not contacted";
+                        : "Cluster \"%s\" registered; etcd was not contacted";
         terminal.print(
                 registered,
                 output.format,
@@ -166,7 +167,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                     terminal.data(result.formatted(registered.name()));
                     terminal.data("Signing key: " + registered.signer());
                 });
-        if (!change.dryRun) {
+        if (change.dryRun) {
+            terminal.remark("this dry run did not contact etcd or the backup store");
+        } else {
             terminal.next(Subcommand.BACKUP_LIST.on(registered.name()));
         }
         return ExitCode.DONE;

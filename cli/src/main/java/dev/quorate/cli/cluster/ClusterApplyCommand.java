@@ -71,6 +71,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
             }
             awaitReady(cluster);
             var plan = service.planApply(cluster, file, escrowKeys, terminal());
+            if (change.dryRun) {
+                services().changes().tryNewStores(plan, /* dryRun= */ true, terminal());
+            }
             try {
                 execute(
                         plan,

@@ -100,7 +100,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
                             .formatted(store));
         }
         if (change.dryRun) {
-            var dryRun = creator.dryRun(plan);
+            var dryRun = creator.dryRun(plan, terminal);
             var summary =
                     "Would create cluster \"%s\": %s, etcd %s, on %s. Nothing was changed."
                             .formatted(

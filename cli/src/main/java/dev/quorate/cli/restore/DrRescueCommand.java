@@ -1,6 +1,7 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
+import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.rescue.RescueService.Rescued;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.DiskReserveOption;
@@ -8,6 +9,7 @@ import dev.quorate.cli.option.EtcdVersionOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.restore.rescue.RescueResult.Names;
 import dev.quorate.restore.rescue.Verdict;
 import dev.quorate.restore.rescue.read.Damage;
@@ -101,8 +103,13 @@ public final class DrRescueCommand extends BaseCommand {
             terminal.data(
                     "Stop etcd's service first, and keep it stopped: failed starts overwrite data"
                             + " that can be rescued.");
-            terminal.data("  systemd: systemctl stop etcd");
-            terminal.data("  kubeadm: systemctl stop kubelet");
+            Optional<RancherServer> server = RescueService.serverOf(directories);
+            if (server.isPresent()) {
+                terminal.data("  " + server.get().stopCommand());
+            } else {
+                terminal.data("  systemd: systemctl stop etcd");
+                terminal.data("  kubeadm: systemctl stop kubelet");
+            }
             terminal.data("");
         }
         try (var service = services().rescue(directories, terminal)) {
@@ -198,6 +205,7 @@ public final class DrRescueCommand extends BaseCommand {
                 rescued.procedures().quorate());
         print("For kubeadm, as root:", rescued.procedures().kubeadm());
         print("For plain etcd, as root:", rescued.procedures().etcd());
+        print("For k3s and RKE2, as root:", rescued.procedures().rancher());
     }
 
     private void print(String label, Names names, String description) {
@@ -219,6 +227,9 @@ public final class DrRescueCommand extends BaseCommand {
     }
 
     private void print(String heading, List<String> commands) {
+        if (commands.isEmpty()) {
+            return;
+        }
         terminal().data("\n" + heading);
         commands.forEach(line -> terminal().data("  " + line));
     }

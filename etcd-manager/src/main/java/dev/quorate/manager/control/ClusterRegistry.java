@@ -430,6 +430,18 @@ public final class ClusterRegistry {
                 : Optional.of(known.get().record()).filter(ClusterRecord::external);
     }
 
+    /// Returns the stored spec of the cluster with this name, unless it is destroyed or unreadable.
+    public Optional<ClusterSpec> readableSpec(String name) throws IOException {
+        if (managerState.cluster(name).isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return spec(name);
+        } catch (OperatorException _) {
+            return Optional.empty();
+        }
+    }
+
     /// Returns the spec of the external cluster with this name, unless it was forgotten.
     public Optional<ClusterSpec> adoptedSpec(String name) throws IOException {
         return adoptedBefore(name).isEmpty() ? Optional.empty() : spec(name);

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// The desired state of a cluster, stored in `cluster.yaml`.
@@ -243,12 +242,13 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     }
 
     /// Returns a copy in which the primary and the secondary store are changed.
-    default ClusterSpec withStores(UnaryOperator<StoreAddress> change) {
+    default ClusterSpec withStores(
+            Optional<StoreAddress> primary, Optional<StoreAddress> secondary) {
         BackupSettings old = backup();
         return withBackup(
                 new BackupSettings(
-                        old.store().map(change),
-                        old.secondary().map(change),
+                        primary,
+                        secondary,
                         old.recipients(),
                         old.escrow(),
                         old.snapshots(),

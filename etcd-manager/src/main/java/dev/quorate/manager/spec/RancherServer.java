@@ -19,6 +19,11 @@ public record RancherServer(ExternalSpec.Installation installation, NodeLayout l
                 .orElse(isK3s() ? "k3s" : "rke2-server");
     }
 
+    /// Returns the shell line that stops etcd. RKE2's etcd pod outlives the unit.
+    public String stopCommand() {
+        return "systemctl stop " + unit() + (isK3s() ? "" : "; rke2-killall.sh");
+    }
+
     public Path dataDir() {
         return layout.data().usual().orElse(Path.of("/var/lib/rancher", program()));
     }

@@ -23,7 +23,8 @@ public interface EtcdNode {
             String peerUrl,
             List<String> initialCluster,
             Optional<String> token,
-            EtcdVersion version) {
+            EtcdVersion version,
+            RestartTiming timing) {
         /// @throws IllegalArgumentException if a restore cannot use the settings
         public Member {
             // The name becomes part of file names on this machine.

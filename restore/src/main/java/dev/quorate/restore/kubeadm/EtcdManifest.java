@@ -2,6 +2,8 @@ package dev.quorate.restore.kubeadm;
 
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.RestartTiming;
+import dev.quorate.restore.external.ServerSettings;
 
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +44,8 @@ public record EtcdManifest(String text, EtcdNode.Member member, String dataDir, 
                                 List.of(required(pod, "initial-cluster").split(",")),
                                 Optional.empty(),
                                 version.orElseThrow(
-                                        () -> unusable("has no etcd version in its image tag"))),
+                                        () -> unusable("has no etcd version in its image tag")),
+                                RestartTiming.of(ServerSettings.ofLines(text))),
                         pod.hostPath(required(pod, "data-dir"))
                                 .orElseThrow(() -> unusable("mounts no hostPath at --data-dir")),
                         pod.hostPath(directory).orElse(directory)

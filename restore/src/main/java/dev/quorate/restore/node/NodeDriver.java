@@ -32,13 +32,16 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.external.ExternalSteps.Step;
+import dev.quorate.restore.external.RestartTiming;
 import dev.quorate.restore.systemd.SystemdNode;
 
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -124,6 +127,7 @@ public final class NodeDriver implements InPlaceDriver {
                         ? "The Kubernetes API is unavailable for a minute or two. The kubelet on"
                                 + " each control plane node is restarted; workloads keep running."
                         : "Quorate stops and starts only etcd, not its clients.");
+        notes.add(slowestTiming().note(nodes.usable().size()));
         new OwnerCommands(nodes).stopApi().ifPresent(notes::add);
         if (view.membership().isEmpty()
                 && 2 * nodes.running().size() > nodes.hosts().size()
@@ -222,6 +226,19 @@ public final class NodeDriver implements InPlaceDriver {
             }
             case VERIFY, DONE, LOST -> throw new IllegalArgumentException(phase.name());
         }
+    }
+
+    @Override
+    public Duration restartWait() {
+        return slowestTiming().expectedWait(nodes.usable().size());
+    }
+
+    private RestartTiming slowestTiming() {
+        int members = nodes.usable().size();
+        return nodes.usable().stream()
+                .map(node -> node.member().timing())
+                .max(Comparator.comparing(timing -> timing.expectedWait(members)))
+                .orElseThrow();
     }
 
     private List<EtcdNode> placed(Intent.Restore request) {

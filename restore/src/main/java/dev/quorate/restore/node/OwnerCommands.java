@@ -161,22 +161,25 @@ record OwnerCommands(Nodes nodes) {
                                                     .formatted(host.name())));
         }
         if (installation == Installation.KUBESPRAY) {
-            String options = " --limit=etcd,kube_control_plane -e ignore_assert_errors=yes";
-            Remedy join =
-                    Remedy.shell(
-                                    "ansible-playbook --become -i INVENTORY cluster.yml"
-                                            + options
-                                            + " -e etcd_retries=10")
-                            .comment(
-                                    "in Kubespray, once the new nodes are in the inventory and have"
-                                            + " no etcd data");
-            return join.then(
-                    Remedy.shell(
-                                    "ansible-playbook --become -i INVENTORY upgrade-cluster.yml"
-                                            + options)
-                            .comment("updates etcd's configuration on all nodes"));
+            return addWithKubespray();
         }
         return left.stream().map(this::addAsLearner).collect(Remedy.inOrder());
+    }
+
+    /// Follows "Adding an etcd node" in `docs/operations/nodes.md` of Kubespray.
+    static Remedy addWithKubespray() {
+        String options = " --limit=etcd,kube_control_plane -e ignore_assert_errors=yes";
+        Remedy join =
+                Remedy.shell(
+                                "ansible-playbook --become -i INVENTORY cluster.yml"
+                                        + options
+                                        + " -e etcd_retries=10")
+                        .comment(
+                                "in Kubespray, once the new nodes are in the inventory and have"
+                                        + " no etcd data");
+        return join.then(
+                Remedy.shell("ansible-playbook --become -i INVENTORY upgrade-cluster.yml" + options)
+                        .comment("updates etcd's configuration on all nodes"));
     }
 
     private Remedy addAsLearner(Peer node) {

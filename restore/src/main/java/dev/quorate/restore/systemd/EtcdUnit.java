@@ -3,6 +3,7 @@ package dev.quorate.restore.systemd;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.RestartTiming;
 import dev.quorate.restore.external.ServerSettings;
 
 import java.nio.file.Path;
@@ -188,6 +189,7 @@ record EtcdUnit(Map<String, List<String>> properties) {
                 peerUrl,
                 List.of(settings.get("initial-cluster").orElse(name + "=" + peerUrl).split(",")),
                 Optional.of(settings.get("initial-cluster-token").orElse("etcd-cluster")),
-                version);
+                version,
+                RestartTiming.of(settings));
     }
 }

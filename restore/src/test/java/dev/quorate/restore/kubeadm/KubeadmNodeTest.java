@@ -8,6 +8,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.external.EtcdNode;
+import dev.quorate.restore.external.RestartTiming;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,7 +90,8 @@ class KubeadmNodeTest {
                                         "https://192.0.2.11:2380",
                                         List.of("cp1=https://192.0.2.11:2380"),
                                         Optional.empty(),
-                                        new EtcdVersion(3, 5, 21)),
+                                        new EtcdVersion(3, 5, 21),
+                                        RestartTiming.DEFAULT),
                                 "/mnt/etcd",
                                 "/pki/ca.crt"));
     }

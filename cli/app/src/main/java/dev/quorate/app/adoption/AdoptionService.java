@@ -21,6 +21,7 @@ import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.SuccessorKey;
 import dev.quorate.app.cluster.SpecLoader;
+import dev.quorate.app.cluster.StoreAdmission;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.Backup;
@@ -98,7 +99,7 @@ import java.util.function.UnaryOperator;
 ///
 /// [#apply] then makes the changes:
 ///
-/// 5. Check the store again, and run a [StoreTrial] on each store.
+/// 5. Check the store again, and try each store ([StoreAdmission]).
 /// 6. For a takeover, store the list of the objects that the new key endorses. Then forget any
 ///    registration of this name, because its key does not own the store. That deletes its copied
 ///    credentials, which the next step saves again.
@@ -244,7 +245,7 @@ public record AdoptionService(
             etcd = connect(spec.requireExternal(), secrets);
         }
         if (trust.isEmpty()) {
-            checkStore(spec, trust, /* write= */ false, progress);
+            checkStore(spec, trust, progress);
         }
         List<String> warnings = warnings(spec, etcd, takeover);
         if (trust.leakedSince().isPresent() && takeover.isEmpty()) {
@@ -268,8 +269,8 @@ public record AdoptionService(
     public Adopted apply(Plan plan, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterSpec spec = plan.spec();
-        Optional<Takeover> takeover = checkStore(spec, plan.trust(), /* write= */ true, progress);
-        trySecondary(spec, progress);
+        Optional<Takeover> takeover = checkStore(spec, plan.trust(), progress);
+        admission(progress).require(Optional.empty(), spec, /* dryRun= */ false);
         if (takeover.isPresent()) {
             SuccessorKey successor = takeover.get().successor();
             successor.write(
@@ -415,7 +416,7 @@ public record AdoptionService(
         if (trust.isEmpty()) {
             return Optional.empty();
         }
-        return checkStore(requested, trust, /* write= */ false, progress);
+        return checkStore(requested, trust, progress);
     }
 
     private static ClusterSpec withInheritedSettings(
@@ -539,10 +540,8 @@ public record AdoptionService(
                 .orElse(new StoreAddress.Directory(clusters.managerState().store()));
     }
 
-    /// @param write whether to also run a [StoreTrial]
-    /// @return the takeover that the repository needs, if any
-    private Optional<Takeover> checkStore(
-            ClusterSpec spec, Trust trust, boolean write, ProgressListener progress)
+    /// Returns the takeover that the repository needs, if any.
+    private Optional<Takeover> checkStore(ClusterSpec spec, Trust trust, ProgressListener progress)
             throws IOException, InterruptedException {
         if (spec.backup().store().isEmpty()) {
             return Optional.empty();
@@ -581,9 +580,7 @@ public record AdoptionService(
                                         successor,
                                         new SpecReader(state.store())));
             }
-            if (write) {
-                tryStore(address, spec.name(), progress);
-            }
+
             return takeover;
         } catch (OperatorException problem) {
             if (problem.code() != ErrorCode.STORE_OF_ANOTHER_CLUSTER) {
@@ -633,41 +630,15 @@ public record AdoptionService(
         return ClusterPki.open(state.pki()).signer();
     }
 
-    private void tryStore(StoreAddress address, String name, ProgressListener progress)
+    /// Tries the new stores of an adoption or a change as far as a dry run can.
+    public void previewStores(
+            Optional<ClusterSpec> current, ClusterSpec desired, ProgressListener progress)
             throws IOException, InterruptedException {
-        new StoreTrial(repositories.stores(), address, name).run(progress);
+        admission(progress).require(current, desired, /* dryRun= */ true);
     }
 
-    /// Only warns, because the secondary store never blocks backups.
-    private void trySecondary(ClusterSpec spec, ProgressListener progress)
-            throws IOException, InterruptedException {
-        Optional<StoreAddress> secondary = spec.backup().secondary();
-        if (secondary.isEmpty()) {
-            return;
-        }
-        try (var _ = progress.task("Checking the secondary store")) {
-            tryStore(secondary.get(), spec.name(), progress);
-        } catch (OperatorException failed) {
-            progress.warning(
-                    "copies to the secondary store will fail: %s; %s"
-                            .formatted(failed.problem(), failed.remedy().first().text()));
-        }
-    }
-
-    private void tryChangedStores(
-            ClusterSpec current, ClusterSpec desired, ProgressListener progress)
-            throws IOException, InterruptedException {
-        Optional<StoreAddress> store = desired.backup().store();
-        if (store.isPresent() && !store.equals(current.backup().store())) {
-            try {
-                tryStore(store.get(), desired.name(), progress);
-            } catch (OperatorException failed) {
-                throw failed.withUnchanged("Nothing was changed.");
-            }
-        }
-        if (!desired.backup().secondary().equals(current.backup().secondary())) {
-            trySecondary(desired, progress);
-        }
+    private StoreAdmission admission(ProgressListener progress) throws IOException {
+        return new StoreAdmission(repositories.stores(), clusters.managerState(), progress);
     }
 
     private static Remedy renameOrTakeOver(String name, StoreAddress store) {
@@ -745,8 +716,9 @@ public record AdoptionService(
         }
     }
 
-    /// Registers external clusters with a given signing key, without contacting etcd or a store.
-    /// All files are checked first.
+    /// Registers external clusters with a given signing key, even if etcd or a store is down. All
+    /// files are checked first. A dry run contacts no store, because the Helm chart runs one
+    /// without credentials.
     public List<Registered> register(
             List<Path> files,
             Path keyFile,
@@ -780,6 +752,7 @@ public record AdoptionService(
                 try (Cluster cluster = clusters.registry().register(spec, key)) {
                     record(cluster, "adopt", "registered from a spec file", caller);
                 }
+                admission(progress).advise(spec, /* dryRun= */ false);
             }
             registered.add(
                     new Registered(
@@ -817,7 +790,7 @@ public record AdoptionService(
                         .forEach(progress::warning);
             }
             if (!desired.backup().store().equals(current.backup().store())) {
-                checkStore(desired, Trust.NONE, false, progress);
+                checkStore(desired, Trust.NONE, progress);
             }
         } catch (OperatorException problem) {
             throw problem.withUnchanged("Nothing was changed.");
@@ -837,7 +810,7 @@ public record AdoptionService(
             Caller caller,
             ProgressListener progress)
             throws IOException, InterruptedException {
-        tryChangedStores(cluster.spec(), desired, progress);
+        admission(progress).require(Optional.of(cluster.spec()), desired, /* dryRun= */ false);
         var command = "cluster apply -c " + cluster.name();
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);

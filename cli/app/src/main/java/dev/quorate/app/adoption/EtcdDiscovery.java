@@ -123,6 +123,26 @@ public final class EtcdDiscovery {
                 chosen.spec(), chosen.source(), notes, chosen.member(), chosen.advertised());
     }
 
+    /// Returns the k3s or RKE2 server whose etcd directory contains one of the paths. It need not
+    /// be running.
+    public Optional<RancherServer> serverOf(List<Path> paths) {
+        for (Installation installation : List.of(Installation.RKE2, Installation.K3S)) {
+            try {
+                RancherServer server = new RancherDiscovery(files, root, installation).server();
+                Path data =
+                        RunningEtcd.below(root, server.directory().resolve("db/etcd")).toRealPath();
+                for (Path path : paths) {
+                    if (path.toRealPath().startsWith(data)) {
+                        return Optional.of(server);
+                    }
+                }
+            } catch (IOException | OperatorException _) {
+                // This product is not installed, or the user cannot read its files.
+            }
+        }
+        return Optional.empty();
+    }
+
     private Found fromProcess(RunningEtcd process) throws IOException {
         var settings = process.settings();
         var certificate = settings.get("cert-file").orElse("");

@@ -154,12 +154,20 @@ public record ChangeService(
                 : Optional.empty();
     }
 
+    /// Refuses a plan whose spec names a new store that cannot be used.
+    public void tryNewStores(ChangePlan plan, boolean dryRun, ProgressListener progress)
+            throws IOException, InterruptedException {
+        new StoreAdmission(repositories.stores(), plan.cluster().managerState(), progress)
+                .require(Optional.of(plan.current()), plan.desired(), dryRun);
+    }
+
     /// Carries out a change. The previewed steps are not replayed: the planner decides each step
     /// again from what it observes.
     public ChangeResult apply(
             ChangePlan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         plan.requireAllowed();
+        tryNewStores(plan, /* dryRun= */ false, progress);
         if (plan.intent() instanceof Intent.Rollout rollout) {
             return new RolloutRun(installer, repositories, this)
                     .apply(plan, rollout, timeouts, caller, progress);

@@ -105,10 +105,13 @@ public record ClusterCreator(
     }
 
     /// Returns the steps that [#apply] would take.
-    public DryRun dryRun(Plan plan) throws IOException, InterruptedException {
+    public DryRun dryRun(Plan plan, ProgressListener progress)
+            throws IOException, InterruptedException {
         var registry = clusters.registry();
         var spec = plan.spec();
         registry.requireNameUnused(spec.name());
+        new StoreAdmission(stores, clusters.managerState(), progress)
+                .advise(plan.spec(), /* dryRun= */ true);
         PlanPreview preview;
         if (plan.resumes()) {
             try (var cluster = registry.open(spec.name())) {
@@ -130,6 +133,8 @@ public record ClusterCreator(
             Plan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         specs.installer().binaries(plan.spec().version(), progress);
+        new StoreAdmission(stores, clusters.managerState(), progress)
+                .advise(plan.spec(), /* dryRun= */ false);
         try (var cluster = register(plan)) {
             var request =
                     new Cluster.Request(

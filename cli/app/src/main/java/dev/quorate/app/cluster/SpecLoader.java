@@ -139,7 +139,7 @@ public record SpecLoader(
     private ClusterSpec read(
             Path file, SpecReader reader, List<HostSpec> existingHosts, ProgressListener progress)
             throws IOException, InterruptedException {
-        var spec = reader.read(file).orThrow().withStores(Stores::complete);
+        var spec = withCompleteStores(reader.read(file).orThrow());
         var problems = new HostsCheck(file).problems(spec.hosts(), existingHosts);
         if (!problems.isEmpty()) {
             throw new SpecResult.Invalid(file.toString(), problems, false).toException();
@@ -157,7 +157,41 @@ public record SpecLoader(
         return reader.withKnownFlags(new FlagNames(managed.version(), flags))
                 .read(file)
                 .orThrow()
-                .withStores(Stores::complete);
+                .withStores(spec.backup().store(), spec.backup().secondary());
+    }
+
+    /// The stored spec has settings from the environment of an earlier command, which this one may
+    /// lack.
+    private ClusterSpec withCompleteStores(ClusterSpec spec) throws IOException {
+        Optional<StoreAddress> primary = spec.backup().store();
+        Optional<StoreAddress> secondary = spec.backup().secondary();
+        Optional<BackupSettings> stored =
+                clusters.registry().readableSpec(spec.name()).map(ClusterSpec::backup);
+        Optional<StoreAddress> oldPrimary = stored.flatMap(BackupSettings::store);
+        Optional<StoreAddress> oldSecondary = stored.flatMap(BackupSettings::secondary);
+        boolean keepsARole = sameBucket(primary, oldPrimary) || sameBucket(secondary, oldSecondary);
+        if (keepsARole) {
+            return spec.withStores(
+                    complete(primary, oldPrimary), complete(secondary, oldSecondary));
+        }
+        // The stores may have changed roles, as when the secondary store is promoted.
+        return spec.withStores(complete(primary, oldSecondary), complete(secondary, oldPrimary));
+    }
+
+    private static Optional<StoreAddress> complete(
+            Optional<StoreAddress> given, Optional<StoreAddress> stored) {
+        if (!sameBucket(given, stored)) {
+            return given.map(Stores::complete);
+        }
+        var before = (StoreAddress.S3) stored.orElseThrow();
+        return Optional.of(
+                Stores.complete((StoreAddress.S3) given.orElseThrow(), before.options()));
+    }
+
+    private static boolean sameBucket(Optional<StoreAddress> first, Optional<StoreAddress> second) {
+        return first.orElse(null) instanceof StoreAddress.S3 one
+                && second.orElse(null) instanceof StoreAddress.S3 other
+                && one.bucket().equals(other.bucket());
     }
 
     private static boolean uploadsUnencrypted(BackupSettings backup) {

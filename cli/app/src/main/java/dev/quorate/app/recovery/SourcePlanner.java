@@ -48,7 +48,11 @@ public record SourcePlanner(
                         RelatedClusters.of(cluster.handle().managerState(), name)
                                 .highestRevision());
         var destination =
-                new RestoreRequest.InPlace(name, layout.request().placements().size(), highest);
+                new RestoreRequest.InPlace(
+                        name,
+                        layout.request().placements().size(),
+                        highest,
+                        cluster.driver().restartWait());
         return service.plan(
                 new RestoreRequest(
                         target, destination, Optional.of(cluster.version()), false, false),

@@ -6,8 +6,10 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.host.DataProcedure;
+import dev.quorate.app.restore.OwnerProcedure;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.ReleaseOrigin;
+import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.restore.rebuild.RevisionBump;
 import dev.quorate.restore.rescue.read.StoppedMember;
 
@@ -27,7 +29,10 @@ import java.util.stream.Collectors;
 /// @param quorate for a cluster that Quorate manages, or a kubeadm cluster that it has adopted
 /// @param kubeadm for root on each control plane node
 /// @param etcd for root on each node of an etcd that systemd runs
-public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<String> etcd) {
+/// @param rancher numbered steps for the k3s or RKE2 server that has the data. The other lists are
+///   then empty.
+public record RescueProcedures(
+        List<String> quorate, List<String> kubeadm, List<String> etcd, List<String> rancher) {
 
     /// The names come from a damaged file, and are printed for root to run.
     private static final String SAFE = "[A-Za-z0-9_.:/\\[\\]-]{1,300}";
@@ -113,7 +118,13 @@ public record RescueProcedures(List<String> quorate, List<String> kubeadm, List<
                                 .with("--from-file", file, "--in-place")
                                 .text()),
                 kubeadm.lines().toList(),
-                etcd.lines().toList());
+                etcd.lines().toList(),
+                List.of());
+    }
+
+    static RescueProcedures of(Path file, RancherServer server, Instant now) {
+        return new RescueProcedures(
+                List.of(), List.of(), List.of(), OwnerProcedure.reset(server, file, now));
     }
 
     private static Optional<Path> separateLog(List<StoppedMember> directories) {

@@ -10,6 +10,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.backup.foreign.DamagedFile;
 import dev.quorate.backup.foreign.ForeignSnapshot;
 import dev.quorate.backup.foreign.TemporaryDirectory;
@@ -18,6 +19,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.InstalledRelease;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.install.EtcdReleases;
+import dev.quorate.manager.spec.RancherServer;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
@@ -47,6 +49,7 @@ public final class RescueService implements Closeable {
     private final Machine machine;
     private final InstantSource clock;
     private final TemporaryDirectory unpacked;
+    private final Optional<RancherServer> server;
     private final List<StoppedMember> directories = new ArrayList<>();
     private final List<Damage> findings = new ArrayList<>();
 
@@ -63,7 +66,12 @@ public final class RescueService implements Closeable {
             List<Damage> damage,
             RescueProcedures procedures) {}
 
-    private RescueService(EtcdInstaller installer, Machine machine, InstantSource clock) {
+    private RescueService(
+            EtcdInstaller installer,
+            Machine machine,
+            InstantSource clock,
+            Optional<RancherServer> server) {
+        this.server = server;
         this.installer = installer;
         this.machine = machine;
         this.clock = clock;
@@ -79,7 +87,7 @@ public final class RescueService implements Closeable {
             List<Path> paths,
             ProgressListener progress)
             throws IOException {
-        var service = new RescueService(installer, machine, clock);
+        var service = new RescueService(installer, machine, clock, serverOf(paths));
         try (var _ = progress.task("Reading the data")) {
             for (var path : paths) {
                 service.add(service.read(path, paths.size(), progress));
@@ -88,10 +96,25 @@ public final class RescueService implements Closeable {
         } catch (InternalError fault) {
             service.close();
             throw Rescue.unreadable(fault);
+        } catch (OperatorException failed) {
+            service.close();
+            throw service.withStopCommand(failed);
         } catch (Throwable failed) {
             service.close();
             throw failed;
         }
+    }
+
+    /// Returns the k3s or RKE2 server on this machine whose data is at one of the paths.
+    public static Optional<RancherServer> serverOf(List<Path> paths) {
+        return new EtcdDiscovery(Path.of("/")).serverOf(paths);
+    }
+
+    private OperatorException withStopCommand(OperatorException failed) {
+        if (server.isPresent() && failed.remedy().equals(StoppedMember.STOP)) {
+            return failed.withRemedy(Remedy.shell(server.get().stopCommand()));
+        }
+        return failed;
     }
 
     /// Nothing ties a single file to the log of a directory, so the two are never combined.
@@ -172,8 +195,15 @@ public final class RescueService implements Closeable {
                     file.toString(),
                     etcd.version().toString(),
                     diagnosis().damage(),
-                    RescueProcedures.of(file, etcd, directories, clock.instant()));
+                    procedures(file, etcd));
         }
+    }
+
+    private RescueProcedures procedures(Path file, EtcdBinaries etcd) throws IOException {
+        if (server.isPresent()) {
+            return RescueProcedures.of(file, server.get(), clock.instant());
+        }
+        return RescueProcedures.of(file, etcd, directories, clock.instant());
     }
 
     private static OperatorException nothingRescued(long doubtfulKeys) {
@@ -228,6 +258,8 @@ public final class RescueService implements Closeable {
                 directory.requireUnchanged();
             }
             return result;
+        } catch (OperatorException failed) {
+            throw withStopCommand(failed);
         }
     }
 

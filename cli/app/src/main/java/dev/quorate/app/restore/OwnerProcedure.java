@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
 import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -22,7 +23,7 @@ import java.util.stream.Stream;
 ///
 /// @param members the members as last observed
 /// @param at part of the cluster token, which must be the same on all nodes
-record OwnerProcedure(ExternalSpec spec, List<KnownMembers.Member> members, Instant at) {
+public record OwnerProcedure(ExternalSpec spec, List<KnownMembers.Member> members, Instant at) {
     /// The location of the snapshot file on the manager and on each node.
     static final String SNAPSHOT = "/root/etcd-restore.db";
 
@@ -67,10 +68,41 @@ record OwnerProcedure(ExternalSpec spec, List<KnownMembers.Member> members, Inst
     /// @param toFile the command that writes the snapshot file
     List<String> numbered(String cluster, String toFile) {
         var parameters = Map.<String, Object>of("owner", this, "name", cluster, "toFile", toFile);
+        return numbered(Templates.lines("manualRestore", parameters));
+    }
+
+    /// Returns the numbered steps that reset k3s or RKE2 to a snapshot file. The cluster need not
+    /// be adopted.
+    public static List<String> reset(RancherServer server, Path file, Instant at) {
+        ExternalSpec spec =
+                new ExternalSpec(
+                                List.of(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                server.installation())
+                        .withLayout(server.layout());
+        String toFile =
+                Subcommand.RESTORE_RUN.with("--from-file", file, "--to-file", SNAPSHOT).text();
+        var steps =
+                new ArrayList<>(
+                        List.of(
+                                "On the server that you will reset, write a copy with a raised"
+                                        + " revision:",
+                                "```sh",
+                                toFile,
+                                "```"));
+        steps.addAll(
+                Templates.lines(
+                        "replaceData", Map.of("owner", new OwnerProcedure(spec, List.of(), at))));
+        return numbered(steps);
+    }
+
+    private static List<String> numbered(List<String> markdown) {
         var lines = new ArrayList<String>();
         var code = false;
         var step = 0;
-        for (var line : Templates.lines("manualRestore", parameters)) {
+        for (var line : markdown) {
             if (line.startsWith("```")) {
                 code = !code;
             } else if (!line.isEmpty()) {

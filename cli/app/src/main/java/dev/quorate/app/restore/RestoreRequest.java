@@ -7,6 +7,7 @@ import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +45,9 @@ public record RestoreRequest(
     /// An existing cluster.
     ///
     /// @param highestRevision the highest revision that its clients may have seen
-    public record InPlace(String name, int members, long highestRevision) implements Destination {}
+    /// @param restartWait how long the members are expected to wait for etcd's timeouts
+    public record InPlace(String name, int members, long highestRevision, Duration restartWait)
+            implements Destination {}
 
     RevisionBump bump(long highestRevision) {
         if (destination instanceof InPlace cluster) {

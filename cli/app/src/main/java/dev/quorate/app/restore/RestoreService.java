@@ -271,8 +271,10 @@ public record RestoreService(
         var source = sources.spec();
         // Without a destination, the estimate is for a replacement of the same size.
         int members;
+        Duration wait = Duration.ZERO;
         if (request.destination() instanceof RestoreRequest.InPlace cluster) {
             members = cluster.members();
+            wait = cluster.restartWait();
         } else if (request.destination() instanceof Undecided) {
             members = source.flatMap(ClusterSpec::desiredMembers).orElse(0);
         } else {
@@ -280,7 +282,8 @@ public record RestoreService(
         }
         var estimate =
                 RestoreRates.read(scope.managerState().root())
-                        .estimate(plan.point().chain(), scope.address().toString(), members);
+                        .estimate(plan.point().chain(), scope.address().toString(), members)
+                        .withWait(wait);
         return RestorePreview.Reachable.of(
                 request, plan, members, source, spec, estimate, contents, skipped, running);
     }

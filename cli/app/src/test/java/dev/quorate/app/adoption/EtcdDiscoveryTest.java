@@ -296,6 +296,21 @@ class EtcdDiscoveryTest {
         assertThat(resolved.source()).contains(found.source() + ", ETCDCTL_PASSWORD");
     }
 
+    @Test
+    void findsTheStoppedServerThatADirectoryBelongsTo() throws Exception {
+        write("/etc/systemd/system/k3s-a.service", "ExecStart=/bin/k3s server -d /srv/a");
+        Path k3s = write("/srv/a/server/db/etcd/member/snap/db", "");
+        Path rke2 = write(installRancher("rke2") + "db/etcd/member/snap/db", "");
+        var discovery = new EtcdDiscovery(root);
+
+        assertThat(discovery.serverOf(List.of(k3s)).map(RancherServer::stopCommand))
+                .contains("systemctl stop k3s-a");
+        assertThat(discovery.serverOf(List.of(rke2)).map(RancherServer::stopCommand))
+                .contains("systemctl stop rke2-server; rke2-killall.sh");
+        assertThat(discovery.serverOf(List.of(write("/var/lib/etcd/member/snap/db", ""))))
+                .isEmpty();
+    }
+
     private String installKubeadm() throws IOException {
         certificates(
                 KUBEADM_PKI,

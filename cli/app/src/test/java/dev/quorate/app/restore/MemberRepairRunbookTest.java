@@ -42,7 +42,7 @@ class MemberRepairRunbookTest {
         var removal =
                 switch (installation) {
                     case K3S, RKE2 -> "Node object";
-                    case KUBESPRAY -> "recover-control-plane.yml";
+                    case KUBESPRAY -> "`recover-control-plane.yml` with `--become`";
                     case KUBEADM, STATEFULSET, DEBIAN, SYSTEMD, OTHER -> "member remove";
                 };
 

@@ -88,6 +88,18 @@ public sealed interface StoreAddress {
     ///
     /// @param prefix without leading or trailing slashes; empty for the whole bucket
     record S3(String bucket, String prefix, Options options) implements StoreAddress {
+        /// Takes the endpoint, the region and the CA file from `defaults` if this address omits
+        /// them.
+        public S3 withDefaults(Options defaults) {
+            return new S3(
+                    bucket,
+                    prefix,
+                    options.withServer(
+                            options.endpoint.or(defaults::endpoint),
+                            options.region.or(defaults::region),
+                            options.caFile.or(defaults::caFile)));
+        }
+
         @Override
         public String identity() {
             return this

@@ -41,7 +41,8 @@ public final class StoppedMember implements Closeable {
     /// Matches a cluster version in a record, a request or the JSON of a `.snap` file.
     private static final Pattern VERSION = Pattern.compile("(?<![0-9.])(3\\.[4-7])\\.0(?![0-9.])");
 
-    private static final Remedy STOP =
+    /// The remedy for data that is in use, if the service that runs etcd is unknown.
+    public static final Remedy STOP =
             Remedy.shell("systemctl stop etcd")
                     .comment("with kubeadm: systemctl stop kubelet; pkill -x etcd");
 

@@ -1,4 +1,4 @@
-package dev.quorate.app.adoption;
+package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
@@ -22,6 +22,7 @@ import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,6 +45,7 @@ public final class StoreTrial {
 
     private final StoreOpener stores;
     private final StoreAddress address;
+    private final String cluster;
     private final String folder;
     private final ObjectKey document;
     private final ObjectKey snapshot;
@@ -56,6 +58,7 @@ public final class StoreTrial {
     public StoreTrial(StoreOpener stores, StoreAddress address, String cluster) {
         this.stores = stores;
         this.address = address;
+        this.cluster = cluster;
         // No cluster name has an underscore.
         this.folder = "quorate_access_check/" + cluster + "/";
         this.document = new ObjectKey(folder + "document.json");
@@ -104,6 +107,23 @@ public final class StoreTrial {
                 notices.warning("--store-time will not work: " + failed.problem());
             }
             deleteWritten(store, notices);
+        }
+    }
+
+    /// Sends only requests that change nothing.
+    ///
+    /// @return whether the store already has a repository of this name
+    /// @throws OperatorException if the store cannot be read
+    boolean runReadOnly() throws IOException, InterruptedException {
+        try (BackupStore store = stores.open(address)) {
+            step("list objects", () -> requireListed(store, Map.of()));
+            var found = new ArrayList<StoredObject>();
+            step(
+                    "look up an object",
+                    () ->
+                            store.find(new ObjectKey(cluster + "/cluster.json"))
+                                    .ifPresent(found::add));
+            return !found.isEmpty();
         }
     }
 
