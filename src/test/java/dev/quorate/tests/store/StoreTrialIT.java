@@ -251,7 +251,7 @@ class StoreTrialIT {
                 writeSpec(
                         directory,
                         "managed",
-                        "version: 3.6.16, members: 1, hosts: [{name: h1, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: '%s'}]"
+                        "version: 3.6.16, members: 1, hosts: [{name: h1, local: true, address: 127.0.0.1, clientPort: %d, peerPort: %d, dataDir: '%s'}]"
                                 .formatted(
                                         TestPorts.free(),
                                         TestPorts.free(),
@@ -273,7 +273,7 @@ class StoreTrialIT {
     }
 
     @Test
-    void triesTheStoreOfAGivenKeyUntilItHasObjects(@TempDir Path directory) throws Exception {
+    void triesTheStoreOfAGivenKeyUntilItHasARepository(@TempDir Path directory) throws Exception {
         Path key = directory.resolve("key.pem");
         QUORATE.succeed("certs", "signing-key", "--out", key.toString());
         String register =

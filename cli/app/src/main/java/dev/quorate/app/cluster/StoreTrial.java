@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.BackupStore;
@@ -121,7 +122,7 @@ public final class StoreTrial {
             step(
                     "look up an object",
                     () ->
-                            store.find(new ObjectKey(cluster + "/cluster.json"))
+                            store.find(new RepositoryLayout(cluster).clusterManifest())
                                     .ifPresent(found::add));
             return !found.isEmpty();
         }
