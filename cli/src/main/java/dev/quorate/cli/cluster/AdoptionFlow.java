@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// The prompts and output of the commands that adopt an adopted cluster or change its spec.
 record AdoptionFlow(
@@ -56,6 +57,7 @@ record AdoptionFlow(
                 .forEach(warning ->
                         Text.wrapped("warning: " + warning, "         ").forEach(terminal::note));
         if (change.dryRun) {
+            service.previewStores(Optional.empty(), plan.spec(), terminal);
             terminal.print(
                     found,
                     format,
@@ -132,6 +134,7 @@ record AdoptionFlow(
         PlanView.printChanges(terminal, cluster, cluster.spec(), desired);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
+            service.previewStores(Optional.of(cluster.spec()), desired, terminal);
             terminal.print(
                     new Outcome(cluster.name(), false, changes),
                     format,
