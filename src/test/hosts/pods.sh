@@ -18,6 +18,7 @@
 #     --volume-root     use the volume's root /var/lib/etcd as the data directory, instead of /var/lib/etcd/data
 #     --wal-dir         keep the log in /var/lib/etcd/wal; with --volume-root, this is the layout of etcd's own example
 #     --wal-volume      keep the log in /var/lib/wal/log, on a second claim
+#     --bitnami         imitate Bitnami's chart, as under Milvus and APISIX; see imitate_bitnami. IMAGE names a Quorate image.
 #
 # Variables are those of hosts.sh and kubeadm.sh. Needs micromamba.
 set -euo pipefail
@@ -202,15 +203,37 @@ certificates() {
         done"
 }
 
+# Rewrites the objects of "etcd" on standard input. The Service "etcd" has a cluster address and only ready pods, which are
+# probed late. All settings are variables, and the image's tag has no version. A script starts etcd 3.5, first on trial if
+# it has data. The script fails while the volume has the file "fail".
+imitate_bitnami() {
+    # shellcheck disable=SC2016 # The pod's shell expands this.
+    local script='[ ! -e /var/lib/etcd/fail ] || { printf "\033[31mERROR\033[0m the start script failed\n"; exit 7; }
+        set -- /usr/lib/quorate/etcd/3.5.*/etcd
+        if [ -d "$ETCD_DATA_DIR/member" ]; then "$1" & sleep 4; kill -9 $!; wait; fi
+        exec "$1"'
+    { echo ---; cat; } | on_node "kubectl --kubeconfig $ADMIN create --dry-run=client -o json -f -" |
+        jq -r --arg image "${IMAGE:?}" --arg script "$script" --arg url "http://etcd.$1.svc.cluster.local:2379" '
+            def variable: capture("--(?<name>[^=]+)=(?<value>.*)") | .name |= "ETCD_" + (ascii_upcase | gsub("-"; "_"))
+                | if .name == "ETCD_ADVERTISE_CLIENT_URLS" then .value += "," + $url else . end;
+            if .kind == "StatefulSet" then
+                .spec.serviceName = "etcd-headless" | .spec.template.spec.containers[0] |= (.env += [.command[1:][] | variable]
+                    | .image = $image | .command = ["sh", "-c", $script] | .readinessProbe.initialDelaySeconds = 30)
+            elif .metadata.name == "etcd" then
+                (.metadata.name = "etcd-headless"), del(.spec.clusterIP, .spec.publishNotReadyAddresses)
+            else . end | "---", tojson'
+}
+
 # As in etcd's own example, there is no start script, and the cluster's state is always "new".
 etcd() {
     local ns=$1 domain=etcd.$1.svc.cluster.local scheme=http data=/var/lib/etcd/data option i
-    local password='' flags='' volumes='' mounts='{name: data, mountPath: /var/lib/etcd}' claims=(data) etcdctl=(etcdctl)
+    local password='' flags='' volumes='' mounts='{name: data, mountPath: /var/lib/etcd}' claims=(data) etcdctl=(etcdctl) rewrite=(cat)
     shift
     namespace "$ns"
     for option; do
         case $option in
             --password) password=correct-horse-7391 ;;
+            --bitnami) domain=etcd-headless.$ns.svc.cluster.local rewrite=(imitate_bitnami "$ns") ;;
             --volume-root) data=/var/lib/etcd ;;
             --wal-dir) flags+=', --wal-dir=/var/lib/etcd/wal' ;;
             --wal-volume)
@@ -268,7 +291,7 @@ E
 {apiVersion: v1, kind: Service, metadata: {name: node-port-$i, namespace: $ns}, spec: {type: NodePort,
   publishNotReadyAddresses: true, selector: {statefulset.kubernetes.io/pod-name: etcd-$i}, ports: [{port: 2379}]}}"
         done
-    } | apply
+    } | "${rewrite[@]}" | apply
     kubectl -n "$ns" rollout status --timeout=5m statefulset/etcd
     if [ -n "$password" ]; then
         kubectl -n "$ns" create secret generic etcd-root "--from-literal=password=$password"

@@ -1,4 +1,5 @@
 # See docs/guide/helm.md. Every Secret that is named here must be in the release's namespace.
+# The chart's directory "examples" has values for Milvus, APISIX and Bitnami's etcd.
 
 # endpoints: any etcd that the pod can reach. The pod passes the "restricted" pod security standard.
 # controlPlane: the etcd of a kubeadm control plane. The pod runs as root in the network of a control plane node.
@@ -16,8 +17,8 @@ cluster:
   name: ""
   # The spec of an adopted cluster, as in docs/reference/specification.md. The chart adds the paths of the credentials.
   #   external:
-  #     endpoints: ["http://etcd.milvus.svc:2379"]    # required in endpoints mode
-  #     statefulSet: {name: etcd}                     # for a restore in place
+  #     statefulSet: {name: my-release-etcd}          # the chart finds its endpoint
+  #     endpoints: ["http://etcd.example.com:2379"]   # required for any other etcd in endpoints mode
   #   backup:
   #     store: s3://etcd-backups                      # required
   #     encryption: {recipients: [age1...]}           # required in controlPlane mode
@@ -80,6 +81,13 @@ storage:
   existingClaim: ""
   # The limit of the emptyDir, such as 40Gi. Kubernetes evicts a pod that exceeds it.
   sizeLimit: ""
+
+# Fields of the security context of the chart's pods. Set this to null if the platform assigns the IDs, as OpenShift does.
+# controlPlane mode ignores the three IDs.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
 
 # Commands under "kubectl exec" count toward the limit.
 resources:

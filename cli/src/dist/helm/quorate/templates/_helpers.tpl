@@ -30,6 +30,32 @@ metadata:
     {{- include "quorate.labels" . | nindent 4 }}
 {{- end }}
 
+{{/*
+The client URL of the StatefulSet in the given "external". Its headless Service is preferred, because that usually includes
+pods that are not ready. A tool that only renders the chart cannot look it up, and gets the Service with the StatefulSet's name.
+*/}}
+{{- define "quorate.endpoint" -}}
+{{- $wanted := .statefulSet }}
+{{- $service := $wanted.name }}
+{{- $listen := "" }}
+{{- with lookup "apps/v1" "StatefulSet" $wanted.namespace "" }}
+  {{- $sets := dict }}
+  {{- range .items }}
+    {{- $_ := set $sets .metadata.name .spec }}
+  {{- end }}
+  {{- if not (hasKey $sets $wanted.name) }}
+    {{- $found := keys $sets | sortAlpha | join ", " | default "none" }}
+    {{- fail (printf "cluster.spec.external.statefulSet.name: namespace %s has no StatefulSet %q (found: %s); if it is created later, also set cluster.spec.external.endpoints" $wanted.namespace $wanted.name $found) }}
+  {{- end }}
+  {{- $set := get $sets $wanted.name }}
+  {{- $service = $set.serviceName | default $service }}
+  {{- /* The first URL in etcd's flag or variable. */}}
+  {{- $listen = toJson $set.template.spec.containers | regexFind `(?i)listen.client.urls(=| |","|","value":")[^\s,"\\]+` }}
+{{- end }}
+{{- $scheme := or (not (empty .tls)) (contains "https://" $listen) | ternary "https" "http" }}
+{{- printf "%s://%s.%s.svc%s" $scheme $service $wanted.namespace (regexFind `:\d+$` $listen | default ":2379") }}
+{{- end }}
+
 {{/* The user's spec, completed with the mode's defaults and the paths of the mounted credentials. */}}
 {{- define "quorate.spec" -}}
 {{- $spec := deepCopy .Values.cluster.spec }}
@@ -53,6 +79,9 @@ metadata:
 {{- end }}
 {{- with $external.statefulSet }}
   {{- $_ := merge . (dict "namespace" $.Release.Namespace "image" (include "quorate.image" $)) }}
+  {{- if not $external.endpoints }}
+    {{- $_ := set $external "endpoints" (list (include "quorate.endpoint" $external)) }}
+  {{- end }}
 {{- end }}
 {{- $_ := set $spec "external" $external }}
 {{- $metadata := dict "name" (include "quorate.cluster" .) }}

@@ -8,20 +8,19 @@ enableServiceLinks: false
 {{ $field }}: {{ toJson $value }}
 {{- end }}
 {{- end }}
-securityContext:
-  seccompProfile: {type: RuntimeDefault}
-  {{- if $controlPlane }}
-  # Only root can read the node's client key.
-  runAsUser: 0
-  runAsGroup: 0
-  {{- else }}
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  # Otherwise each start would make the private files on a persistent volume readable by the group.
-  fsGroupChangePolicy: OnRootMismatch
+{{- /* Without this policy, each start would make the private files on a persistent volume readable by the group. */}}
+{{- $security := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- range $field, $value := .Values.podSecurityContext }}
+  {{- if not (kindIs "invalid" $value) }}
+    {{- $_ := set $security $field $value }}
   {{- end }}
+{{- end }}
+{{- if $controlPlane }}
+  {{- /* Only root can read the node's client key. */}}
+  {{- $security = omit $security "runAsNonRoot" "fsGroup" "fsGroupChangePolicy" }}
+  {{- $_ := set (set $security "runAsUser" 0) "runAsGroup" 0 }}
+{{- end }}
+securityContext: {{ toJson $security }}
 {{- $nodes := deepCopy .Values.nodeSelector }}
 {{- if $controlPlane }}
 {{- $_ := set $nodes "node-role.kubernetes.io/control-plane" "" }}

@@ -33,8 +33,8 @@
       {{- $problems = append $problems (printf "%s: not allowed in controlPlane mode" $value) }}
     {{- end }}
   {{- end }}
-{{- else if not $endpoints }}
-  {{- $problems = append $problems "cluster.spec.external.endpoints: required, for example {http://etcd.milvus.svc:2379}" }}
+{{- else if not (or $endpoints (dig "external" "statefulSet" "name" "" $spec)) }}
+  {{- $problems = append $problems "cluster.spec.external.endpoints: required, unless cluster.spec.external.statefulSet.name names etcd's StatefulSet" }}
 {{- end }}
 
 {{- $plain := contains "http://" (join "," $endpoints) }}

@@ -21,6 +21,7 @@ rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ quote $statefulSet.name }}], verbs: [get, patch]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, delete]}
   - {apiGroups: [""], resources: [pods/exec], verbs: [get, create]}
+  - {apiGroups: [""], resources: [pods/log], verbs: [get]}
   - {apiGroups: [""], resources: [persistentvolumeclaims, configmaps], verbs: [get]}
   - {apiGroups: [batch], resources: [jobs], verbs: [get, list, create, delete]}
 ---

@@ -7,7 +7,9 @@ import static dev.quorate.tests.adoption.SnapshotComparison.keysIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.hosts.EtcdStatefulSet;
 import dev.quorate.tests.hosts.EtcdStatefulSet.Option;
 import dev.quorate.tests.hosts.HelmRelease;
 import dev.quorate.tests.hosts.PodCluster;
@@ -25,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Installs the chart on a real Kubernetes node, and runs the commands that its notes print.
 class HelmInstallIT {
@@ -47,7 +50,12 @@ class HelmInstallIT {
     @Test
     void archivesEveryWriteAcrossPodLossUpgradeAndReinstallation() throws Exception {
         var etcd = kubernetes.etcd("lifecycle", Option.TLS, Option.PASSWORD);
-        var release = HelmRelease.of(kubernetes, etcd).encrypted();
+        var release =
+                HelmRelease.of(kubernetes, etcd)
+                        .encrypted()
+                        .with(
+                                "cluster: {spec: {external: {endpoints: ['https://etcd.%s.svc:2379']}}}"
+                                        .formatted(etcd.namespace()));
         var notes = release.install();
         release.awaitArchived(etcd.revision());
         assertThat(runPrinted(notes, "helm test"))
@@ -89,7 +97,8 @@ class HelmInstallIT {
 
     @Test
     void runsTheCommandsOfTheGuideAndTheReadme() throws Exception {
-        var namespace = kubernetes.etcd("guide", Option.PASSWORD).namespace();
+        var etcd = kubernetes.etcd("guide", Option.BITNAMI);
+        var namespace = etcd.namespace();
         var shell = kubernetes.workstation();
         var chart =
                 "\"$CHART\" --set image.tag=%s,cluster.spec.backup.s3.endpoint=%s"
@@ -97,26 +106,112 @@ class HelmInstallIT {
         var guide =
                 Guide.read("docs/guide/helm.md")
                         .with("milvus", namespace)
-                        .with("./quorate-0.1.0-SNAPSHOT-chart.tgz", chart);
+                        .with("my-release-etcd", "etcd")
+                        .with(
+                                "./quorate-0.1.0-SNAPSHOT-chart.tgz",
+                                chart + ",podSecurityContext=null");
         Files.writeString(directory.resolve("values.yaml"), guide.yaml());
         var check = guide.section("Check that backups work").scripts().getFirst();
 
         shell.succeed(guide.script("Install"));
         assertThat(shell.succeed(check)).contains("verified against the cluster", "3/3 healthy");
+        assertThat(
+                        kubernetes.kubectl(
+                                "-n", namespace, "get", "configmap", "prod-quorate", "-o", "yaml"))
+                .contains("http://etcd-headless.%s.svc:2379".formatted(namespace));
 
         shell.succeed("helm uninstall prod -n " + namespace);
+        // OpenShift assigns such IDs.
+        var ids =
+                " --set-json"
+                    + " 'podSecurityContext={\"runAsUser\":1000680000,\"runAsGroup\":0,\"fsGroup\":1000680000}'";
         var readme =
                 Guide.read("README.md")
                         .with("milvus", namespace)
-                        .with(
-                                "./quorate-VERSION-chart.tgz",
-                                chart + ",etcd.passwordSecret=etcd-root --wait");
-        shell.succeed(
+                        .with("./quorate-VERSION-chart.tgz", chart + ids + " --wait");
+        var install =
                 readme.scripts().stream()
                         .filter(script -> script.startsWith("helm"))
                         .findFirst()
-                        .orElseThrow());
+                        .orElseThrow();
+        assertThat(shell.run(install).expect(1).err())
+                .contains("has no StatefulSet \"my-release-etcd\" (found: etcd)");
+        shell.succeed(install.replace("my-release-etcd", "etcd"));
+        etcd.etcdctl("put", "key", "before");
         assertThat(shell.succeed(check)).contains("verified against the cluster");
+
+        restoresUntilTheServiceResponds(etcd);
+        stopsWithTheLogOfCrashingPodsAndResumes(etcd);
+    }
+
+    private static void restoresUntilTheServiceResponds(EtcdStatefulSet etcd) throws Exception {
+        var restore =
+                "restore run -c prod --in-place --confirm prod -o json --to-revision "
+                        + etcd.revision();
+        etcd.etcdctl("put", "key", "after");
+        var reported = new AtomicLong();
+
+        Duration outage =
+                etcd.serviceOutageDuring(() ->
+                        reported.set(
+                                Math.round(
+                                        inPod(etcd, restore)
+                                                .expect(0)
+                                                .json()
+                                                .findPath("outageSeconds")
+                                                .asDouble())));
+
+        assertAllPodsAreReady(etcd);
+        assertThat(Duration.ofSeconds(reported.get())).isCloseTo(outage, Duration.ofSeconds(10));
+        assertThat(etcd.etcdctl("get", "key")).contains("before");
+    }
+
+    private static void stopsWithTheLogOfCrashingPodsAndResumes(EtcdStatefulSet etcd)
+            throws Exception {
+        var undo = "restore undo -c prod --confirm prod";
+        var files = "/var/lib/volumes/%s/data-etcd-{1,2}/fail".formatted(etcd.namespace());
+        kubernetes.node().succeed("touch " + files);
+
+        String error = inPod(etcd, undo).expect(6).err();
+
+        assertThat(error)
+                .contains(
+                        "container etcd of pod etcd-1 has exited",
+                        "with code 7",
+                        "ERROR the start script failed",
+                        "quorate restore undo");
+        assertThat(
+                        kubernetes
+                                .workstation()
+                                .succeed(error.replaceFirst("(?s).*(kubectl [^\n]*).*", "$1")))
+                .contains("the start script failed");
+
+        kubernetes.node().succeed("rm " + files);
+        assertThat(inPod(etcd, undo).expect(0).err()).contains("every member matches");
+        assertAllPodsAreReady(etcd);
+        assertThat(etcd.etcdctl("get", "key")).contains("after");
+    }
+
+    private static void assertAllPodsAreReady(EtcdStatefulSet etcd) {
+        assertThat(
+                        kubernetes.kubectl(
+                                "-n",
+                                etcd.namespace(),
+                                "get",
+                                "pods",
+                                "-l",
+                                "app=etcd",
+                                "-o",
+                                "jsonpath={..containerStatuses[0].ready}"))
+                .isEqualTo("true true true");
+    }
+
+    private static CommandRun inPod(EtcdStatefulSet etcd, String arguments) {
+        return kubernetes
+                .workstation()
+                .run(
+                        "kubectl exec -n %s deploy/prod-quorate -- quorate %s"
+                                .formatted(etcd.namespace(), arguments));
     }
 
     @Test
@@ -163,6 +258,14 @@ class HelmInstallIT {
         release.replacePod();
         assertThat(release.run("cluster", "status", "prod").expect(10).out())
                 .contains("127.0.0.1:2379", "127.0.0.1:9000");
+        assertThat(
+                        release.run("restore", "run", "-c", "prod", "--latest", "--in-place")
+                                .expect(6)
+                                .toString())
+                .contains(
+                        "cluster.spec.external.statefulSet.name=NAME",
+                        "rbac.restoreStatefulSet=true")
+                .doesNotContain("systemctl", "STOP_ETCD");
         assertThat(shell.run(printed(notes, "helm test")).expect(1).out())
                 .contains("Connection refused");
         assertThat(

@@ -13,6 +13,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import java.util.stream.Stream;
 public final class EtcdStatefulSet {
     /// The options of `pods.sh etcd`, which describes them.
     public enum Option {
+        BITNAMI,
         PASSWORD,
         TLS,
         VOLUME_ROOT,
@@ -89,20 +91,42 @@ public final class EtcdStatefulSet {
         return credentials;
     }
 
-    /// Returns the chart's values that connect a release in the same namespace to this cluster.
+    /// Returns the chart's values that give a release in the same namespace this cluster's
+    /// credentials.
     public String values() {
-        return """
-        cluster:
-          spec:
-            external:
-              endpoints: ["%s://etcd.%s.svc:2379"]
-        etcd: {tlsSecret: "%s", passwordSecret: "%s"}
-        """
+        return "etcd: {tlsSecret: '%s', passwordSecret: '%s'}"
                 .formatted(
-                        credentials.tls() ? "https" : "http",
-                        namespace,
                         credentials.tls() ? "etcd-client" : "",
                         credentials.login().isPresent() ? "etcd-root" : "");
+    }
+
+    /// Returns how long the Service of [Option#BITNAMI] refused connections while a command ran.
+    /// The Service must accept them again when the command has ended.
+    public Duration serviceOutageDuring(Runnable command) {
+        String address =
+                kubernetes.kubectl(
+                        "-n",
+                        namespace,
+                        "get",
+                        "service",
+                        "etcd",
+                        "-o",
+                        "jsonpath={.spec.clusterIP}");
+        String log = "/run/%s.log".formatted(namespace);
+        String connect = "timeout 1 bash -c \": </dev/tcp/%s/2379\"".formatted(address);
+        TestHost node = kubernetes.node();
+        node.succeed(
+                "systemd-run --unit %s sh -c 'while sleep 0.5; do %s || cat /proc/uptime; done >%s'"
+                        .formatted(namespace, connect, log));
+        try {
+            command.run();
+            node.succeed(connect);
+        } finally {
+            node.succeed("systemctl stop " + namespace);
+        }
+        List<Double> failures =
+                node.succeed("cut -d' ' -f1 " + log).lines().map(Double::valueOf).toList();
+        return Duration.ofSeconds(Math.round(failures.getLast() - failures.getFirst()));
     }
 
     /// Returns the directory on this machine of a claim such as `data-etcd-0`.

@@ -45,7 +45,7 @@ public final class HelmRelease {
                                 kubernetes.minio().endpoint()));
     }
 
-    /// Prepares a release beside a StatefulSet, with its endpoint and credentials.
+    /// Prepares a release beside a StatefulSet, with its credentials.
     public static HelmRelease of(PodCluster kubernetes, EtcdStatefulSet etcd) throws IOException {
         return new HelmRelease(kubernetes, etcd.namespace()).with(etcd.values());
     }

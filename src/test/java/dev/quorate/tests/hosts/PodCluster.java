@@ -36,7 +36,7 @@ public final class PodCluster implements AutoCloseable {
     private PodCluster(TestHosts hosts, Workstation workstation) {
         this.hosts = hosts;
         this.workstation = workstation;
-        this.script = new Script(SCRIPT, Map.of("HOSTS_NET", hosts.subnet()));
+        this.script = new Script(SCRIPT, Map.of("HOSTS_NET", hosts.subnet(), "IMAGE", image()));
     }
 
     /// Starts the node unless it is running, which takes about a minute. Skips the test if this

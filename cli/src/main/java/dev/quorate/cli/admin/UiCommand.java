@@ -97,7 +97,7 @@ public final class UiCommand extends BaseCommand {
         if (url.getScheme().equals("http") && machine.container()) {
             terminal()
                     .note(
-                            machine.variable("KUBERNETES_SERVICE_HOST").isPresent()
+                            machine.pod()
                                     ? "To open it, first run: kubectl port-forward -n %s %s %d"
                                             .formatted(
                                                     machine.variable("POD_NAMESPACE")

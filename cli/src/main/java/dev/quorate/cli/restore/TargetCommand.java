@@ -71,7 +71,8 @@ abstract class TargetCommand extends BaseCommand {
             Remedy run =
                     RestoreOptions.runCommand(
                             RestoreOptions.repeated(commandLine, cluster.name(), target));
-            Optional<ManualRestore> manual = ManualRestore.of(cluster, run, now);
+            Optional<ManualRestore> manual =
+                    ManualRestore.of(cluster, services().machine(), run, now);
             if (manual.isPresent()) {
                 throw printed(manual.get(), options.output);
             }

@@ -46,6 +46,11 @@ public record Machine(
         return variable("QUORATE_CONTAINER").isPresent();
     }
 
+    /// Returns whether this is Quorate's image in a Kubernetes pod.
+    public boolean pod() {
+        return container() && variable("KUBERNETES_SERVICE_HOST").isPresent();
+    }
+
     /// Returns the renderer for remedies that are followed on this machine.
     public RemedyRenderer remedies() {
         return RemedyRenderer.at(place());

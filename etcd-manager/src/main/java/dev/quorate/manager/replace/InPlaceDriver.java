@@ -8,7 +8,9 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /// The members whose data is replaced. Every method can be interrupted and called again, also by
 /// another process. `InPlaceDriverContract` tests each implementation.
@@ -55,6 +57,12 @@ public interface InPlaceDriver extends AutoCloseable {
     ///   applies to all old members, and ends there if the request has no members.
     void apply(Phase phase, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException;
+
+    /// Returns since when clients can use the new members, if that is not the end of the last
+    /// phase.
+    default Optional<Instant> servingSince() {
+        return Optional.empty();
+    }
 
     /// Deletes the data that was staged for a replacement and not installed.
     void discard(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)

@@ -12,6 +12,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.JournalSummary;
 import dev.quorate.manager.control.ManagedDriver;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
@@ -189,9 +190,16 @@ public final class ExternalSteps {
     /// Waits for the started members. Returns the problem if they have no quorum by the deadline.
     public Optional<String> awaitMembers(Deadline deadline)
             throws IOException, InterruptedException {
+        return awaitMembers(deadline, _ -> {});
+    }
+
+    /// @param check receives each observation, and ends the wait by throwing
+    public Optional<String> awaitMembers(Deadline deadline, Each<ClusterView> check)
+            throws IOException, InterruptedException {
         var memberWait = Deadline.after(MEMBER_WAIT);
         while (true) {
             var view = cluster.observe(Duration.ofSeconds(2));
+            check.run(view);
             var silent = view.voters().stream().filter(voter -> !voter.healthy()).toList();
             if (silent.size() == view.voters().size()) {
                 memberWait = Deadline.after(MEMBER_WAIT);

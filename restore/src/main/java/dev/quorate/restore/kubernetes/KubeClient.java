@@ -139,6 +139,18 @@ public final class KubeClient implements AutoCloseable {
         return send(request(path));
     }
 
+    /// Returns a plain text, such as a pod's log, or empty if the request fails.
+    public Optional<String> text(String path) throws InterruptedException {
+        try (var _ = Waiting.on("the Kubernetes API server")) {
+            HttpResponse<String> response = exchange(request(path));
+            return response.isSuccessful()
+                    ? Optional.ofNullable(response.body())
+                    : Optional.empty();
+        } catch (IOException _) {
+            return Optional.empty();
+        }
+    }
+
     /// Sends a request whose effect the caller reports after a failure.
     ///
     /// @param method `POST`, `DELETE`, or `PATCH` for a JSON merge patch (RFC 7386)

@@ -37,6 +37,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// The etcd of a StatefulSet, as the target of a replacement. A host is a pod.
@@ -59,6 +60,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
     private final Duration timeout;
     private final NoticeListener notes;
     private final Starting starting;
+    private final PodStartup startup;
 
     /// The last output of `facts`, by pod.
     private final Map<String, List<String>> facts = new ConcurrentHashMap<>();
@@ -93,6 +95,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
         this.timeout = options.timeout();
         this.notes = notes;
         this.starting = starting;
+        this.startup = new PodStartup(api, set.pods(), clock, notes);
         RestoreAnnotation.catchUp(cluster, RestoreAnnotation.read(cluster, set.object()));
     }
 
@@ -270,6 +273,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
             case PUBLISH -> {
                 lock.check();
                 requireNoneSkipped(request);
+                startup.awaitIfResumed(Deadline.after(timeout));
+                lock.check();
                 save(set.pods().size(), true);
                 steps.close(
                         lock,
@@ -380,19 +385,18 @@ public final class StatefulSetDriver implements InPlaceDriver {
             inspect();
             released = true;
         }
-        var deadline = Deadline.after(timeout);
         jobs.remove(true);
         starting.accept(set.clusterId());
         // etcd's pod may go to another node, where a volume that is in use cannot be attached.
         var _ = Deadline.after(Duration.ofSeconds(30)).await(POLL_INTERVAL, () -> !jobs.running());
         save(set.pods().size(), false);
-        var problem = steps.awaitMembers(deadline);
-        if (problem.isPresent()) {
-            throw ErrorCode.TIMED_OUT.error(
-                    problem.get(),
-                    "The restored data is installed on every volume.",
-                    api.kubectl("logs --tail 50 " + set.pods().getFirst().name()));
-        }
+        startup.replaceFailed();
+        startup.await(steps, Deadline.after(timeout));
+    }
+
+    @Override
+    public Optional<Instant> servingSince() {
+        return startup.servingSince();
     }
 
     @Override

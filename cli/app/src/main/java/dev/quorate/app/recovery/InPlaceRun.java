@@ -258,7 +258,8 @@ public final class InPlaceRun {
                     "only %d of the %d restored members are reachable and have their data"
                             .formatted(intact.size(), planned));
         }
-        return Duration.between(begun, servingAt.get());
+        return Duration.between(
+                begun, replacement.driver().servingSince().orElseGet(servingAt::get));
     }
 
     /// Without a backup in the new lineage, `--latest` would mean the data that was just replaced.

@@ -5,6 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
@@ -25,7 +26,8 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
     /// Returns empty if Quorate can restore the cluster in place.
     ///
     /// @param restoreCommand selects the restore target, and lacks only a destination
-    public static Optional<ManualRestore> of(Cluster cluster, Remedy restoreCommand, Instant now)
+    public static Optional<ManualRestore> of(
+            Cluster cluster, Machine machine, Remedy restoreCommand, Instant now)
             throws IOException {
 
         if (cluster.can(Capability.REPLACE_DATA)) {
@@ -33,6 +35,9 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
         }
         ExternalSpec external = cluster.spec().requireExternal();
         var name = cluster.name();
+        if (machine.pod() && external.installation() == Installation.OTHER) {
+            return Optional.of(new ManualRestore(List.of(), missingChartValues(name)));
+        }
         if (!external.restorableOnHosts()) {
             var problem =
                     "cannot restore cluster \"%s\" in place: it is adopted (%s), and Quorate automates this only for kubeadm, systemd units and StatefulSets"
@@ -95,6 +100,23 @@ public record ManualRestore(List<String> procedure, OperatorException refusal) {
                                 toFile.comment(
                                         "step 1 of the procedure; run the other steps as root"))
                         .with("procedure", lines));
+    }
+
+    private static OperatorException missingChartValues(String cluster) {
+        return refusal(
+                "cannot restore cluster \"%s\" in place: its spec names no StatefulSet"
+                        .formatted(cluster),
+                Remedy.shell("kubectl get statefulsets --all-namespaces")
+                        .comment("shows etcd's NAMESPACE and NAME")
+                        .then(
+                                Remedy.check(
+                                        "upgrade the Helm release with --reuse-values --set"
+                                            + " cluster.spec.external.statefulSet.namespace=NAMESPACE,cluster.spec.external.statefulSet.name=NAME,rbac.restoreStatefulSet=true"
+                                            + " and run the same command again"))
+                        .or(
+                                Subcommand.DR_RUNBOOK
+                                        .on(cluster)
+                                        .comment("if etcd is not a StatefulSet")));
     }
 
     private static OperatorException refusal(String problem, Remedy remedy) {

@@ -1,0 +1,15 @@
+# For Bitnami's etcd chart, installed as the release "my-release". Install Quorate in the same namespace.
+cluster:
+  spec:
+    external:
+      statefulSet: {name: my-release-etcd}
+    backup:
+      store: s3://etcd-backups
+# A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+store: {existingSecret: store}
+# Allows a restore in place. These rights amount to control of the namespace, and backups do not need them.
+rbac: {restoreStatefulSet: true}
+# That chart generates a root password by default.
+etcd: {passwordSecret: my-release-etcd, passwordKey: etcd-root-password}
+# With networkPolicy.allowExternal=false, it admits only clients with this label.
+podLabels: {my-release-etcd-client: "true"}
