@@ -8,15 +8,18 @@ import dev.quorate.tests.hosts.Artifacts;
 import dev.quorate.tests.hosts.DockerEngine;
 import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.hosts.TestHosts;
+import dev.quorate.tests.installation.Guide;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 import tools.jackson.databind.json.JsonMapper;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 
 /// Tests the image of `-Pdist` with Docker.
@@ -154,6 +157,49 @@ class ImageIT {
         assertThat(host.run("docker exec lost quorate cluster status").expect(10).err())
                 .doesNotContain("io.grpc");
         host.succeed("docker stop lost");
+    }
+
+    /// etcd has the settings of Milvus' Compose file, and publishes no port.
+    @Test
+    void runsTheCommandsOfTheComposeGuide(@TempDir Path directory) throws IOException {
+        host.installPackages("docker-compose");
+        var base =
+                """
+                services:
+                  etcd:
+                    image: %s
+                    entrypoint: /usr/lib/quorate/etcd/3.5.35/etcd
+                    command: -advertise-client-urls=http://127.0.0.1:2379 -listen-client-urls http://0.0.0.0:2379 --data-dir /tmp/etcd
+                  quorate:
+                    volumes: ["/srv/compose-store:/store"]
+                networks: {default: {name: milvus}}
+                """
+                        .formatted(IMAGE);
+        var guide =
+                Guide.read("docs/guide/compose.md")
+                        .with("localhost/quorate:VERSION", IMAGE)
+                        .with("docker compose", "docker-compose")
+                        .with("s3://etcd-backups", "file:///store");
+        host.succeed("install -d -m 1777 /srv/compose-store");
+        host.upload(Files.writeString(directory.resolve("base"), base), "/root/docker-compose.yml");
+        host.upload(
+                Files.writeString(directory.resolve("override"), guide.yaml()),
+                "/root/docker-compose.override.yml");
+        var etcdctl = "cd; docker-compose exec -T etcd etcdctl ";
+        host.succeed("cd; docker-compose up -d etcd");
+        await().atMost(DEADLINE)
+                .until(() -> host.run(etcdctl + "put by-dev/meta/key value").exitCode() == 0);
+
+        Guide.type(host, guide.script("Start the backups")).expect(0);
+        await().atMost(DEADLINE)
+                .untilAsserted(() ->
+                        assertThat(Guide.type(host, guide.script("Check the status")).out())
+                                .contains("HEALTHY", "running (pid 1)"));
+        host.succeed(etcdctl + "del by-dev/meta/key");
+        Guide.type(host, guide.with("REVISION", 2).script("Restore")).expect(0);
+
+        assertThat(host.succeed(etcdctl + "get by-dev/meta/key")).contains("value");
+        host.succeed("cd; docker-compose down");
     }
 
     @Test

@@ -22,6 +22,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -172,6 +173,62 @@ class HelmChartTest {
 
         assertThat(only(objects, "ConfigMap").at("/data/cluster.yaml").asString())
                 .contains("namespace: backup", "image: localhost/quorate:1.2.3");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "milvus, my-release-etcd, false",
+        "apisix, apisix-etcd, false",
+        "bitnami, my-release-etcd, true"
+    })
+    void exampleNeedsNoEndpointAndAllowsARestore(String example, String name, boolean password) {
+        var objects = render("-f $CHART/examples/%s.yaml".formatted(example));
+        var external = spec(objects).external().orElseThrow();
+
+        assertThat(external.endpoints())
+                .containsExactly(URI.create("http://%s.backup.svc:2379".formatted(name)));
+        assertThat(external.login().isPresent()).isEqualTo(password);
+        assertThat(only(objects, "Role").toString()).contains(name, "pods/log");
+    }
+
+    @Test
+    void derivedEndpointFollowsTheNamespaceAndTls() {
+        var objects =
+                render(
+                        "-f $CHART/examples/milvus.yaml --set"
+                            + " cluster.spec.external.statefulSet.namespace=db,etcd.tlsSecret=client");
+
+        assertThat(spec(objects).external().orElseThrow().endpoints())
+                .containsExactly(URI.create("https://my-release-etcd.db.svc:2379"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"null", "{runAsUser: null, runAsGroup: null, fsGroup: null}"})
+    void leavesTheIdsToThePlatform(String value) {
+        for (var pod :
+                pods(render("-f endpoints -f - <<<'podSecurityContext: %s'".formatted(value)))) {
+            assertThat(pod.path("securityContext").propertyNames())
+                    .containsExactlyInAnyOrder(
+                            "runAsNonRoot", "seccompProfile", "fsGroupChangePolicy");
+            assertHasNoPrivileges(pod);
+        }
+    }
+
+    @Test
+    void controlPlaneModeRunsAsRootWithTheGivenSelinuxType() {
+        var expected =
+                parse(
+                                "{runAsUser: 0, runAsGroup: 0, seccompProfile: {type:"
+                                        + " RuntimeDefault}, seLinuxOptions: {type: spc_t}}")
+                        .getFirst();
+
+        assertThat(
+                        pods(
+                                render(
+                                        "-f controlPlane --set"
+                                                + " podSecurityContext.seLinuxOptions.type=spc_t")))
+                .extracting(pod -> pod.path("securityContext"))
+                .containsOnly(expected);
     }
 
     @Test

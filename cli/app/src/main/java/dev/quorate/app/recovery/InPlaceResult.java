@@ -14,8 +14,8 @@ import java.util.Optional;
 /// @param matchesSource false if a client compacted the cluster before it could be compared
 /// @param savedBackup the held backup that, with any archived changes after it, has the state
 ///   before the restore
-/// @param outageSeconds from stopping the first old member until all new ones were healthy; empty
-///   if the outage may have begun earlier
+/// @param outageSeconds from stopping the first old member until clients could use the new ones;
+///   empty if the outage may have begun earlier
 /// @param remaining the commands that the owner of an external cluster still has to run
 public record InPlaceResult(
         String cluster,
