@@ -8,6 +8,7 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +36,12 @@ public interface InPlaceDriver extends AutoCloseable {
     /// Returns whether `dr recover-quorum` supports this target.
     default boolean recoversQuorum() {
         return true;
+    }
+
+    /// Returns how much longer the members take to stop and start than those of a new cluster take
+    /// to start.
+    default Duration restartWait() {
+        return Duration.ZERO;
     }
 
     /// Places the members of a new incarnation. Changes nothing.

@@ -11,12 +11,15 @@ import dev.quorate.manager.observe.MemberView;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.statefulset.PodStatus.Fault;
 
+import tools.jackson.databind.JsonNode;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// Follows the restored pods until clients can use them.
 ///
@@ -26,8 +29,18 @@ final class PodStartup {
     /// Kubernetes retries a failed image pull within this time.
     private static final Duration FAULT_GRACE = Duration.ofSeconds(30);
 
+    /// The time to delete and create the pods, as measured with local volumes.
+    private static final Duration POD_REPLACEMENT = Duration.ofSeconds(10);
+
     /// How long to wait for the remaining pods once a majority is ready.
     private static final Duration MINORITY_WAIT = Duration.ofSeconds(45);
+
+    /// etcd logs the values of its variables, which may include Bitnami's `ETCD_ROOT_PASSWORD`.
+    private static final Pattern VARIABLE =
+            Pattern.compile("(unrecognized|recognized and used) environment variable");
+
+    /// Bitnami's scripts write colors even without a terminal.
+    private static final Pattern COLOR = Pattern.compile("\\e\\[[0-9;]*m");
 
     private static final int LOG_LINES = 20;
     private static final String INSTALLED = "The restored data is installed on every volume.";
@@ -45,6 +58,16 @@ final class PodStartup {
         this.names = pods.stream().map(EtcdPod::name).toList();
         this.clock = clock;
         this.notes = notes;
+    }
+
+    /// Estimates how long it takes to replace the pods, until the first one is ready.
+    static Duration expectedWait(JsonNode container) {
+        int delay =
+                Math.max(
+                        container.at("/startupProbe/initialDelaySeconds").asInt(0),
+                        container.at("/readinessProbe/initialDelaySeconds").asInt(0));
+        return POD_REPLACEMENT.plusSeconds(
+                delay + container.at("/readinessProbe/periodSeconds").asInt(0) / 2);
     }
 
     /// Returns since when etcd has had both quorum and a ready pod.
@@ -175,22 +198,26 @@ final class PodStartup {
             return List.of();
         }
         String path =
-                "%s/log?container=%s&tailLines=%d&limitBytes=65536"
-                        .formatted(api.path("pods", fault.pod()), fault.container(), LOG_LINES);
-        List<String> lines =
-                api.client()
-                        .text(path)
-                        .orElse("")
-                        .lines()
-                        // Bitnami's scripts write colors even without a terminal.
-                        .map(line ->
-                                Text.printable(
-                                        line.replaceAll("\\e\\[[0-9;]*m", "").replace('\t', ' ')))
-                        .toList();
+                "%s/log?container=%s&tailLines=%d&limitBytes=1048576"
+                        .formatted(api.path("pods", fault.pod()), fault.container(), 5 * LOG_LINES);
+        List<String> lines = lastLines(api.client().text(path).orElse(""));
         if (!lines.isEmpty()) {
             notes.note("The log of pod %s ends with:".formatted(fault.pod()));
             lines.forEach(line -> notes.report(NoticeListener.Kind.DETAIL, line));
         }
         return lines;
+    }
+
+    /// Returns the end of a log, in a form that is safe to print.
+    static List<String> lastLines(String log) {
+        List<String> lines =
+                COLOR.matcher(log)
+                        .replaceAll("")
+                        .replace('\t', ' ')
+                        .lines()
+                        .filter(VARIABLE.asPredicate().negate())
+                        .map(Text::printable)
+                        .toList();
+        return lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size());
     }
 }

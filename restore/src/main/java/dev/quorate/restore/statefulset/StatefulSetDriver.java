@@ -395,6 +395,11 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     @Override
+    public Duration restartWait() {
+        return PodStartup.expectedWait(set.pods().getFirst().container());
+    }
+
+    @Override
     public Optional<Instant> servingSince() {
         return startup.servingSince();
     }
