@@ -57,7 +57,7 @@ record AdoptionFlow(
                 .forEach(warning ->
                         Text.wrapped("warning: " + warning, "         ").forEach(terminal::note));
         if (change.dryRun) {
-            service.previewStores(Optional.empty(), plan.spec(), terminal);
+            service().previewStores(Optional.empty(), plan.spec(), terminal);
             terminal.print(
                     found,
                     format,
@@ -134,7 +134,7 @@ record AdoptionFlow(
         PlanView.printChanges(terminal, cluster, cluster.spec(), desired);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
-            service.previewStores(Optional.of(cluster.spec()), desired, terminal);
+            service().previewStores(Optional.of(cluster.spec()), desired, terminal);
             terminal.print(
                     new Outcome(cluster.name(), false, changes),
                     format,
