@@ -51,7 +51,10 @@ public record SourcePlanner(
                                 .highestRevision());
         var destination =
                 new RestoreRequest.InPlace(
-                        name, layout.request().placements().size(), highest, view);
+                        name,
+                        layout.request().placements().size(),
+                        highest,
+                        cluster.driver().restartWait(), view);
         return service.plan(
                 new RestoreRequest(
                         target, destination, Optional.of(cluster.version()), false, false),

@@ -8,6 +8,7 @@ import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,9 @@ public record RestoreRequest(
     /// An existing cluster.
     ///
     /// @param highestRevision the highest revision that its clients may have seen
-    public record InPlace(String name, int members, long highestRevision, ClusterView view)
+    /// @param restartWait how long the members are expected to wait for etcd's timeouts
+/// @param view the observation from which the command plans
+    public record InPlace(String name, int members, long highestRevision, Duration restartWait, ClusterView view)
             implements Destination {}
 
     RevisionBump bump(long highestRevision) {
