@@ -43,6 +43,16 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     /// @param firstGuess whether default rates were used because no similar restore has been
     ///   measured
     public record Estimate(Phases phases, boolean firstGuess) {
+        /// Returns the expected time for the backups of a restore in place. Storing the restored
+        /// file is about as much work as building it, and a snapshot of the old state adds its
+        /// download.
+        ///
+        /// @param savesOldState whether the old members have quorum
+        public Duration backups(boolean savesOldState) {
+            Duration restored = phases.fetch().plus(phases.rebuild());
+            return savesOldState ? restored.multipliedBy(5).dividedBy(2) : restored;
+        }
+
         /// Adds a wait to the start phase.
         public Estimate withWait(Duration wait) {
             return new Estimate(

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.lang.annotation.Target;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,8 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     /// Builds and verifies a new snapshot.
     ///
     /// @param members the members that receive it
-    public void build(
+    /// @return the part of the time that the download took
+    public Duration build(
             SnapshotRebuilder source,
             ClusterSpec spec,
             List<Intent.Placement> members,
@@ -69,8 +71,9 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         file = scratch.newFile();
         kept = false;
         requireSpace(source.plan(), spec, members, scratch.directory());
-        rebuilt =
-                Optional.of(source.writeTo(file, scratch, scratch, transfer).snapshot().rebuilt());
+        SnapshotRebuilder.Result result = source.writeTo(file, scratch, scratch, transfer);
+        rebuilt = Optional.of(result.snapshot().rebuilt());
+        return result.fetch();
     }
 
     /// Checks the space on this machine for [#build] and for the data that is prepared from the

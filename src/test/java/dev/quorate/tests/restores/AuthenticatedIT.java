@@ -3,11 +3,19 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.fixture.Etcdctl;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests archiving with authentication enabled, where watches, HashKV and listing leases require a
@@ -42,11 +50,29 @@ class AuthenticatedIT {
                     "--as",
                     "again",
                     "--local",
-                    "1",
+                    "3",
                     "--yes");
             try {
                 assertThat(bench.pairs("again")).isEqualTo(expected);
                 assertThat(bench.grantedSeconds("again", 7)).isEqualTo(1800);
+                // Only the first member's database comes from the restore tool.
+                try (Cluster again = RestoreFixture.open(root.resolve("home"), "again")) {
+                    for (HostSpec host : again.managedSpec().hosts()) {
+                        assertThat(
+                                        Files.getAttribute(
+                                                host.localDataDir().resolve("member/snap/db"),
+                                                "unix:nlink"))
+                                .isEqualTo(1);
+                        var etcdctl =
+                                new Etcdctl(EtcdTestBinaries.of(version), Cluster.tls(again.pki()));
+                        Endpoint member = Observer.endpoint(host);
+                        assertThat(etcdctl.run(member, "", "user", "list")).contains("root");
+                        assertThat(etcdctl.run(member, "", "lease", "list"))
+                                .contains("0000000000000007");
+                        assertThat(etcdctl.run(member, "", "get", "leased")).contains("wanted");
+                    }
+                }
+
             } finally {
                 bench.manager.succeed("cluster", "destroy", "again", "--confirm", "again");
             }

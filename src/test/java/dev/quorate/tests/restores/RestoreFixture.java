@@ -106,7 +106,7 @@ final class RestoreFixture implements AutoCloseable {
         return bench;
     }
 
-    private static Cluster open(Path root, String name) throws IOException {
+    static Cluster open(Path root, String name) throws IOException {
         var stateRoot = ManagerState.open(root);
         return ClusterConnector.system(InstantSource.system())
                 .open(stateRoot, stateRoot.cluster(name).orElseThrow());

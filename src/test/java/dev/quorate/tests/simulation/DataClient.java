@@ -48,6 +48,9 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
     @Override
     public EndpointProbe probe(Endpoint endpoint, Duration deadline) throws InterruptedException {
         EndpointProbe probe = super.probe(endpoint, deadline);
+        if (probe.status().isPresent() && !probe.linearizable()) {
+            deployment.probesWithoutQuorum.add(probe.status().get().member());
+        }
         if (probe.status().isEmpty() && site.runs(site.hostOf(endpoint))) {
             return new EndpointProbe(
                     Optional.empty(), false, false, List.of(), "timed out", Kind.DEADLINE);

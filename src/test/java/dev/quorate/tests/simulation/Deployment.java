@@ -6,6 +6,7 @@ import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Application;
 import dev.quorate.tests.gameday.GameDay;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -35,6 +37,10 @@ final class Deployment implements Site, AutoCloseable {
     final SplittableRandom random;
     final ModelTls tls;
     final StoreAudit storeAudit;
+
+    /// The member of each probe that had to wait for its whole timeout.
+    final List<MemberId> probesWithoutQuorum = new ArrayList<>();
+
     final ModelManager manager = new ModelManager(this, false);
 
     /// The machine of a manager that was replaced.

@@ -1,8 +1,11 @@
 package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.quorate.manager.simulation.RemedyJson;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.fixture.Directories;
@@ -15,8 +18,11 @@ import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Tests the decisions of an in-place restore, an undo and a quorum recovery.
 class RecoveryScenariosTest {
@@ -400,6 +406,42 @@ class RecoveryScenariosTest {
             String next = plan.err().replaceFirst("(?s).*next: +quorate ", "").strip();
             story.day.run(List.of(next.split(" "))).expect(0);
             assertThat(story.keys().containsAll(before)).isFalse();
+        });
+    }
+
+    @Test
+    void recoveryWaitsForTheSurvivorOnlyToPlanAndBeforeItCommits() throws IOException {
+        Story.play(story -> {
+            story.backUp();
+            Site.HOSTS.stream().skip(1).forEach(host -> story.deployment.wipe(host, true));
+            List<MemberId> waits = story.deployment.probesWithoutQuorum;
+            waits.clear();
+
+            story.run("dr recover-quorum").expect(0);
+
+            // An observation repeats a failed probe once.
+            assertThat(waits).filteredOn(waits.getFirst()::equals).hasSize(4);
+        });
+    }
+
+    @Test
+    void phasesAddUpToTheWholeCommand() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Instant began = story.deployment.site.now();
+
+            JsonNode seconds = story.run(restore + " -o json").expect(0).json().path("seconds");
+
+            double whole = Duration.between(began, story.deployment.site.now()).toMillis() / 1000.0;
+            double sum =
+                    Stream.of("plan", "fetch", "rebuild", "install", "start", "verify", "backup")
+                            .mapToDouble(phase -> seconds.get(phase).asDouble())
+                            .sum();
+            assertThat(sum)
+                    .isCloseTo(seconds.path("total").asDouble(), within(0.001))
+                    .isCloseTo(whole, withinPercentage(2));
+            assertThat(seconds.path("plan").asDouble()).isPositive();
+            assertThat(seconds.path("backup").asDouble()).isPositive();
         });
     }
 }

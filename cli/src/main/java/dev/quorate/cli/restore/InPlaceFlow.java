@@ -132,6 +132,9 @@ final class InPlaceFlow extends InPlaceOptions {
                                                                                 " from " + name)
                                                                         .orElse(""),
                                                                 plan.servedRevision()))));
+        if (plan.restore().isEmpty()) {
+            plan.estimate().ifPresent(estimate -> lines.add(RestoreView.estimate(estimate, true)));
+        }
         plan.discards().ifPresent(lost -> lines.add(field("Discards", lost.description())));
         plan.notes().forEach(note -> lines.add(field("Note", note)));
         lines.add(
@@ -156,6 +159,7 @@ final class InPlaceFlow extends InPlaceOptions {
                                         .orElse("")));
         terminal.note(field("Revision", "bumped to " + result.servedRevision()));
         terminal.note(verification(result));
+        terminal.note(field("Time", result.seconds().text(true)));
         var undo =
                 Subcommand.RESTORE_UNDO
                         .on(result.cluster())

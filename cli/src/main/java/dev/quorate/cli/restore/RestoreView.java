@@ -30,11 +30,7 @@ final class RestoreView {
             lines.addAll(download(preview));
         }
 
-        lines.add(
-                field(
-                        "Estimate",
-                        preview.estimate().phases().text(preview.inputs().members() > 0)
-                                + (preview.estimate().firstGuess() ? ", not measured yet" : "")));
+        lines.add(estimate(preview.estimate(), preview.inputs().members() > 0));
         preview.contents()
                 .map(RestoreView::contents)
                 .or(() -> preview.inputs().inspectionSkipped().map(InspectionSkipped::text))
@@ -88,7 +84,15 @@ final class RestoreView {
                             : "warning: the members match each other, but cannot be compared with"
                                     + " the backup: the cluster was compacted after the restore");
         }
+        lines.add(field("Time", result.seconds().text(result.cluster().isPresent())));
         return lines;
+    }
+
+    static String estimate(RestorePreview.Estimate estimate, boolean cluster) {
+        return field(
+                "Estimate",
+                estimate.phases().text(cluster)
+                        + (estimate.firstGuess() ? ", not measured yet" : ""));
     }
 
     static String field(String label, String text) {

@@ -69,10 +69,37 @@ final class StartupTraining {
             // slower.
             if (ready.readLine() != null) {
                 run(TrainingCluster.environment(stateRoot), WITH_CLUSTER);
+                // These come first in the SDK's chain, so it reads no real credentials.
+                System.setProperty("aws.accessKeyId", "training");
+                System.setProperty("aws.secretAccessKey", "training");
+                try (var bucket = new TrainingBucket()) {
+                    run(TrainingCluster.environment(stateRoot), withBackups(stateRoot, bucket));
+                }
             }
         } finally {
             process.destroyForcibly();
         }
+    }
+
+    static String[][] withBackups(Path stateRoot, TrainingBucket bucket) {
+        String file = stateRoot.resolve("restored.db").toString();
+        return new String[][] {
+            {"backup", "now", "-c", CLUSTER},
+            {"backup", "list", "-c", CLUSTER},
+            {"restore", "run", "-c", CLUSTER, "--latest", "--to-file", file, "--yes"},
+            {
+                "backup",
+                "list",
+                "-c",
+                CLUSTER,
+                "--store",
+                "s3://training",
+                "--s3-endpoint",
+                bucket.endpoint(),
+                "--s3-region",
+                "us-east-1"
+            }
+        };
     }
 
     private static void run(Environment environment, String[][] commandLines) {

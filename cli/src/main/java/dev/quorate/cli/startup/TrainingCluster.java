@@ -1,8 +1,11 @@
 package dev.quorate.cli.startup;
 
+import dev.quorate.backup.snapshot.bolt.DatabaseWriter;
 import dev.quorate.certs.AlternativeName;
 import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.grpc.FakeEtcdServer;
 import dev.quorate.manager.host.IdentityRecord;
@@ -14,8 +17,10 @@ import dev.quorate.manager.state.ClusterRecord.State;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.io.Reader;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -77,6 +82,7 @@ public final class TrainingCluster implements AutoCloseable {
         var spec =
                 new LocalClusterSpec(environment.services().freePorts(), Set.of())
                         .create(NAME, count, EtcdVersion.DEFAULT, stateRoot.resolve("data"));
+        byte[] snapshot = emptySnapshot();
         var fake = new TrainingCluster();
         try (var cluster =
                 environment.services().clusters().registry().prepare(spec, "", Optional.empty())) {
@@ -89,7 +95,7 @@ public final class TrainingCluster implements AutoCloseable {
                 var files =
                         cluster.pki().issueMember(host.name(), names, CERTIFICATE_VALIDITY, now);
                 cluster.hosts().writeRecord(host, joined(cluster, host.name(), now));
-                fake.members.add(FakeEtcdServer.at(hosts, index, files));
+                fake.members.add(FakeEtcdServer.at(hosts, index, files, snapshot));
                 if (withProcesses) {
                     fake.processes.add(startFakeProcess(stateRoot, host));
                 }
@@ -137,5 +143,24 @@ public final class TrainingCluster implements AutoCloseable {
                 Optional.empty(),
                 IdentityRecord.State.JOINED,
                 now);
+    }
+
+    private static byte[] emptySnapshot() throws IOException {
+        Path directory = Files.createTempDirectory("quorate-training");
+        try {
+            Path file = directory.resolve("db");
+            DatabaseWriter.writeEmpty(file);
+            byte[] database = Files.readAllBytes(file);
+            byte[] checksum = Sha256.newDigest().digest(database);
+            return ByteBuffer.allocate(database.length + checksum.length)
+                    .put(database)
+                    .put(checksum)
+                    .array();
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        } finally {
+            DurableFiles.deleteTree(directory);
+        }
     }
 }

@@ -75,7 +75,7 @@ class ObserverTest {
                 pki.issueMember(
                         "m", List.of(AlternativeName.parse("127.0.0.1")), LIFE, Instant.now());
         var own = pki.client(ClusterPki.OWN_CLIENT);
-        member = FakeEtcdServer.at(spec.hosts(), 0, files);
+        member = FakeEtcdServer.at(spec.hosts(), 0, files, new byte[0]);
         etcd =
                 new GrpcEtcd(
                         ClientCredentials.mutualTls(

@@ -14,9 +14,9 @@ import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.JournalSummary;
 import dev.quorate.manager.control.ManagedDriver;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
@@ -235,7 +235,7 @@ public final class ExternalSteps {
     }
 
     /// @param check receives each observation, and ends the wait by throwing
-    public Optional<String> awaitMembers(Deadline deadline, Each<ClusterView> check)
+    public Optional<String> awaitMembers(Deadline deadline, FanOut.Each<ClusterView> check)
             throws IOException, InterruptedException {
         var memberWait = Deadline.after(MEMBER_WAIT);
         while (true) {

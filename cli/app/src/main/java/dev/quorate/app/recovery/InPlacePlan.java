@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.manager.plan.model.Intent.Placement;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,6 +19,8 @@ import java.util.Optional;
 /// @param discards empty if no known write is lost
 /// @param unreachableHosts the hosts that are fenced only when they return
 /// @param restore the backup and archive segments, if the operator named a target
+/// @param estimate the expected duration of the whole command; empty for a resumed restore
+/// @param planning the time since the command began
 public record InPlacePlan(
         String cluster,
         boolean resumed,
@@ -31,4 +34,6 @@ public record InPlacePlan(
         List<String> steps,
         List<String> notes,
         Optional<RestorePreview.Reachable> restore,
+        Optional<RestorePreview.Estimate> estimate,
+        @JsonIgnore Duration planning,
         @JsonIgnore Optional<InPlacePlanner.Work> work) {}

@@ -2,6 +2,7 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Stopwatch;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
@@ -11,6 +12,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestorePreflight;
+import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -50,6 +52,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -67,6 +70,7 @@ public final class InPlacePlanner implements Closeable {
     private final ClusterRegistry registry;
     private final SourcePlanner sources;
     private final ClusterBinaries binaries;
+    private final Stopwatch commandTime;
     private final Deque<Closeable> resources = new ArrayDeque<>();
     private ClusterView view;
 
@@ -149,7 +153,9 @@ public final class InPlacePlanner implements Closeable {
             InPlaceCluster cluster,
             ClusterRegistry registry,
             SourcePlanner sources,
-            ClusterBinaries binaries) {
+            ClusterBinaries binaries,
+            Stopwatch commandTime) {
+        this.commandTime = commandTime;
         this.registry = registry;
         this.sources = sources;
         this.binaries = binaries;
@@ -348,6 +354,8 @@ public final class InPlacePlanner implements Closeable {
                 cluster.driver().remaining(request, next),
                 notes,
                 Optional.empty(),
+                Optional.empty(),
+                commandTime.elapsed(),
                 Optional.empty());
     }
 
@@ -380,6 +388,8 @@ public final class InPlacePlanner implements Closeable {
         long served = ((RevisionBump.To) restore.options().bump()).served();
         long current = Math.max(view.revision(), backedUpRevision(cluster.handle()));
         String command = cluster.options().resumeCommand();
+        Duration planning = commandTime.elapsed();
+        RestorePreview.Reachable preview = source.preview().plannedIn(planning);
         var order =
                 new DataReplacement.Order(
                         request, command, layout, data.origin(), revision, served);
@@ -395,7 +405,9 @@ public final class InPlacePlanner implements Closeable {
                 layout.unreachable(),
                 layout.steps(),
                 notes,
-                data.named().isPresent() ? Optional.of(source.preview()) : Optional.empty(),
+                data.named().isPresent() ? Optional.of(preview) : Optional.empty(),
+                Optional.of(preview.estimate()),
+                planning,
                 Optional.of(new Work(order, source, choice.from())));
     }
 

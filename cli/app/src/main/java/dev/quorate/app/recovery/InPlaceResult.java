@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.Remedy;
+import dev.quorate.app.restore.PhaseTimes;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -29,4 +30,5 @@ public record InPlaceResult(
         boolean matchesSource,
         Optional<String> savedBackup,
         Optional<Duration> outageSeconds,
+        PhaseTimes seconds,
         Remedy remaining) {}

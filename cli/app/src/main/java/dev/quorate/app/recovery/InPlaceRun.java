@@ -12,6 +12,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
+import dev.quorate.app.restore.PhaseTimes;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
@@ -35,6 +36,8 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.restore.PhaseClock;
+import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.ScratchSnapshot;
@@ -85,6 +88,7 @@ public final class InPlaceRun {
     private final Repositories repositories;
     private final ClusterBinaries binaries;
     private final RestoreTool tool;
+    private final PhaseClock time;
 
     InPlaceRun(
             InPlacePlanner planner,
@@ -100,6 +104,7 @@ public final class InPlaceRun {
         this.repositories = repositories;
         this.binaries = binaries;
         this.tool = tool;
+        this.time = new PhaseClock(handle.clock());
     }
 
     /// Refuses a plan early that [#apply] would refuse only after it has prepared the data.
@@ -114,6 +119,7 @@ public final class InPlaceRun {
     /// @throws OperatorException [ErrorCode#CONFLICT] if the cluster has changed since the plan, or
     ///   the error of the step that failed
     public InPlaceResult apply(InPlacePlan confirmed) throws IOException, InterruptedException {
+        time.skip();
         EtcdBinaries etcd = binariesFor(confirmed);
         try (HeldLock lock = takeOperationLock();
                 var _ = progress.resumable();
@@ -132,7 +138,7 @@ public final class InPlaceRun {
                     stageSaveAndCommit(replacement, source, work); // The point of no return.
                 }
                 mayBeStopped = true;
-                return complete(replacement, source);
+                return complete(replacement, source, confirmed.planning());
             } catch (OperatorException failed) {
                 throw explain(failed, source, mayBeStopped);
             }
@@ -140,7 +146,8 @@ public final class InPlaceRun {
     }
 
     /// Runs the steps after the point of no return. Each of them may be repeated.
-    private InPlaceResult complete(DataReplacement replacement, ScratchSnapshot source)
+    private InPlaceResult complete(
+            DataReplacement replacement, ScratchSnapshot source, Duration planning)
             throws IOException, InterruptedException {
         ClusterRecord record = handle.record();
         InPlace committed = record.inPlace().orElseThrow();
@@ -151,7 +158,9 @@ public final class InPlaceRun {
         dropLostHosts(view);
         refreshRecoveryWindow();
         replacement.finish();
-        return result(record, view, source.verification(), untilServing, remaining);
+        time.end(Part.BACKUP);
+        PhaseTimes times = PhaseTimes.of(planning, time.phases(), time.of(Part.BACKUP));
+        return result(record, view, source.verification(), untilServing, times, remaining);
     }
 
     private EtcdBinaries binariesFor(InPlacePlan plan) throws IOException, InterruptedException {
@@ -189,9 +198,15 @@ public final class InPlaceRun {
             throws IOException, InterruptedException {
 
         try (var transfer = progress.transfer()) {
-            source.build(
-                    planner.rebuilder(work.source()), cluster.spec(), work.members(), transfer);
+            time.assign(
+                    Part.FETCH,
+                    source.build(
+                            planner.rebuilder(work.source()),
+                            cluster.spec(),
+                            work.members(),
+                            transfer));
         }
+        time.end(Part.REBUILD);
     }
 
     /// [DataReplacement#begin] stages the data, calls back, and then writes the cluster record.
@@ -201,6 +216,7 @@ public final class InPlaceRun {
         DataReplacement.Saver beforeCommit =
                 (view, served) -> {
                     staging.close();
+                    time.end(Part.INSTALL);
                     if (work.request().kind() == Request.Kind.RECOVERY) {
                         cluster.requireNoQuorum(view, work.from());
                     }
@@ -212,6 +228,7 @@ public final class InPlaceRun {
                         storeNewSpec(
                                 work.restore(), source.binaries().version(), replacement.lock());
                     }
+                    time.end(Part.BACKUP);
                     return saved;
                 };
         try {
@@ -238,6 +255,7 @@ public final class InPlaceRun {
         var servingAt = new AtomicReference<>(begun);
         List<Placement> intact =
                 replacement.run(phase -> {
+                    time.end(partOf(phase));
                     if (phase != Phase.VERIFY) {
                         servingAt.set(clock.instant());
                     }
@@ -250,6 +268,14 @@ public final class InPlaceRun {
         }
         return Duration.between(
                 begun, replacement.driver().servingSince().orElseGet(servingAt::get));
+    }
+
+    private static Part partOf(Phase phase) {
+        return switch (phase) {
+            case STAGE -> Part.INSTALL;
+            case VERIFY -> Part.VERIFY;
+            case STOP, SWAP, START, PUBLISH, DONE, LOST -> Part.START;
+        };
     }
 
     /// Without a backup in the new lineage, `--latest` would mean the data that was just replaced.
@@ -277,6 +303,7 @@ public final class InPlaceRun {
             ClusterView view,
             Optional<RestoreVerification> verified,
             Duration untilServing,
+            PhaseTimes times,
             Remedy remaining)
             throws IOException {
         InPlace committed = record.inPlace().orElseThrow();
@@ -299,6 +326,7 @@ public final class InPlaceRun {
                 verified.filter(RestoreVerification::matchesSnapshot).isPresent(),
                 committed.previous().backup(),
                 wasDownBefore(committed.request()) ? Optional.empty() : Optional.of(untilServing),
+                times,
                 remaining);
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.Stopwatch;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -34,13 +35,14 @@ public record InPlaceService(
         SourcePlanner sources,
         Repositories repositories,
         ClusterBinaries binaries,
-        RestoreTool tool) {
+        RestoreTool tool,
+        Stopwatch commandTime) {
     /// Waits until no other command is changing the cluster, and inspects it.
     public InPlacePlanner open(Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterRegistry registry = clusters.registry();
         InPlaceCluster opened = targets.open(cluster, options, progress);
-        return new InPlacePlanner(opened, registry, sources, binaries);
+        return new InPlacePlanner(opened, registry, sources, binaries, commandTime);
     }
 
     /// Returns the run that applies a planner's plan. The planner must stay open until the run

@@ -54,7 +54,8 @@ public record SourcePlanner(
                         name,
                         layout.request().placements().size(),
                         highest,
-                        cluster.driver().restartWait(), view);
+                        cluster.driver().restartWait(),
+                        view);
         return service.plan(
                 new RestoreRequest(
                         target, destination, Optional.of(cluster.version()), false, false),

@@ -4,40 +4,64 @@ import dev.quorate.Text;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 
-/// The duration of each phase of a restore.
+/// The duration of each phase of a restore. The phases add up to the total, which leaves out only
+/// the wait for a confirmation.
+///
+/// @param plan from the start of the command until the plan was complete; zero for a drill
+/// @param start in place, this includes stopping the old members
+/// @param backup the backups before and after a restore in place
 public record PhaseTimes(
+        Duration plan,
         Duration fetch,
         Duration rebuild,
         Duration install,
         Duration start,
         Duration verify,
+        Duration backup,
         Duration total) {
     static PhaseTimes of(Phases phases) {
+        return of(Duration.ZERO, phases, Duration.ZERO);
+    }
+
+    public static PhaseTimes of(Duration planning, Phases phases, Duration backingUp) {
+        Duration plan = planning.truncatedTo(ChronoUnit.MILLIS);
+        Duration backup = backingUp.truncatedTo(ChronoUnit.MILLIS);
         return new PhaseTimes(
+                plan,
                 phases.fetch(),
                 phases.rebuild(),
                 phases.install(),
                 phases.start(),
                 phases.verify(),
-                phases.total());
+                backup,
+                phases.total().plus(plan).plus(backup));
+    }
+
+    PhaseTimes withPlan(Duration planning) {
+        return of(planning, new Phases(fetch, rebuild, install, start, verify), backup);
     }
 
     /// Returns the total followed by the phases.
     ///
     /// @param cluster whether to include the phases that a restore to a file does not have
     public String text(boolean cluster) {
-        var clusterPhases =
-                ", install %s, start %s, verify %s"
-                        .formatted(
-                                Text.duration(install),
-                                Text.duration(start),
-                                Text.duration(verify));
-        return "%s (fetch %s, rebuild %s%s)"
-                .formatted(
-                        Text.duration(total),
-                        Text.duration(fetch),
-                        Text.duration(rebuild),
-                        cluster ? clusterPhases : "");
+        var parts = new ArrayList<String>();
+        if (!plan.isZero()) {
+            parts.add("plan " + Text.duration(plan));
+        }
+        parts.add("fetch " + Text.duration(fetch));
+        parts.add("rebuild " + Text.duration(rebuild));
+        if (cluster) {
+            parts.add("install " + Text.duration(install));
+            parts.add("start " + Text.duration(start));
+            parts.add("verify " + Text.duration(verify));
+        }
+        if (!backup.isZero()) {
+            parts.add("backup " + Text.duration(backup));
+        }
+        return "%s (%s)".formatted(Text.duration(total), String.join(", ", parts));
     }
 }

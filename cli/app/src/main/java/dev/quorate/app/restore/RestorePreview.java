@@ -14,7 +14,6 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.restore.RestorePlan;
-import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.plan.NearestPoint;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
@@ -52,13 +51,34 @@ public sealed interface RestorePreview {
             Nearest nearest,
             @JsonIgnore Inputs inputs)
             implements RestorePreview {
+        /// Adds the time that planning has taken to the estimate.
+        public Reachable plannedIn(Duration planning) {
+            PhaseTimes phases = estimate.phases().withPlan(planning);
+            return new Reachable(
+                    reachable,
+                    target,
+                    lineage,
+                    base,
+                    segments,
+                    bytes,
+                    phases.total(),
+                    new Estimate(phases, estimate.firstGuess()),
+                    contents,
+                    lost,
+                    explanation,
+                    caveats,
+                    differences,
+                    nearest,
+                    inputs);
+        }
+
         static Reachable of(
                 RestoreRequest request,
                 RestorePlan plan,
                 int members,
                 Optional<ClusterSpec> source,
                 Optional<ManagedSpec> spec,
-                RestoreRates.Estimate estimate,
+                Estimate estimate,
                 Optional<RestoreContents> contents,
                 Optional<InspectionSkipped> skipped,
                 Agreement cluster) {
@@ -95,7 +115,7 @@ public sealed interface RestorePreview {
                     Segments.of(chain),
                     chain.storedBytes(),
                     estimate.phases().total(),
-                    new Estimate(PhaseTimes.of(estimate.phases()), estimate.firstGuess()),
+                    estimate,
                     contents,
                     lost,
                     point.explanation(),

@@ -47,8 +47,9 @@ public record RestoreRequest(
     ///
     /// @param highestRevision the highest revision that its clients may have seen
     /// @param restartWait how long the members are expected to wait for etcd's timeouts
-/// @param view the observation from which the command plans
-    public record InPlace(String name, int members, long highestRevision, Duration restartWait, ClusterView view)
+    /// @param view the observation from which the command plans
+    public record InPlace(
+            String name, int members, long highestRevision, Duration restartWait, ClusterView view)
             implements Destination {}
 
     RevisionBump bump(long highestRevision) {

@@ -1,6 +1,5 @@
 package dev.quorate.app.restore;
 
-import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.restore.RestoreReport;
@@ -74,7 +73,7 @@ public record RestoreResult(
         }
     }
 
-    static RestoreResult of(RestoreReport report) {
+    static RestoreResult of(RestoreReport report, PhaseTimes times) {
         var verified = report.verification();
         return new RestoreResult(
                 Optional.of(report.cluster()),
@@ -87,10 +86,11 @@ public record RestoreResult(
                         verified.matchesSnapshot(),
                         Optional.of("%016x".formatted(verified.clusterId()))),
                 RestoreContents.of(report.snapshot().contents()),
-                PhaseTimes.of(report.phases()));
+                times);
     }
 
-    static RestoreResult of(Path file, LineageId lineage, RebuiltSnapshot snapshot, Phases phases) {
+    static RestoreResult of(
+            Path file, LineageId lineage, RebuiltSnapshot snapshot, PhaseTimes times) {
         return new RestoreResult(
                 Optional.empty(),
                 Optional.of(file.toString()),
@@ -99,6 +99,6 @@ public record RestoreResult(
                 0,
                 Verification.of(snapshot, snapshot.sample().isPresent(), Optional.empty()),
                 RestoreContents.of(snapshot.contents()),
-                PhaseTimes.of(phases));
+                times);
     }
 }

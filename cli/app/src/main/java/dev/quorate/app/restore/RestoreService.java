@@ -2,6 +2,7 @@ package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.Stopwatch;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
@@ -21,9 +22,12 @@ import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.restore.PhaseClock;
+import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.Restorer;
@@ -43,12 +47,15 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Restores a point in time into a new cluster or a snapshot file.
+///
+/// @param commandTime runs since the command began
 public record RestoreService(
         Clusters clusters,
         SpecLoader specs,
         EtcdInstaller installer,
         InstantSource clock,
-        BackupScope scope) {
+        BackupScope scope,
+        Stopwatch commandTime) {
     /// Reading a larger snapshot from the running cluster would double the time of a restore beside
     /// it.
     private static final long COMPARED_BYTES_MAX = 100L << 20;
@@ -56,7 +63,11 @@ public record RestoreService(
     /// A restore that has passed its checks and is ready to be applied.
     ///
     /// @param resumed whether an interrupted restore has already run steps with this spec
-    public record Plan(RestorePreview.Reachable preview, RestoreFacts sources, boolean resumed) {}
+    public record Plan(RestorePreview.Reachable preview, RestoreFacts sources, boolean resumed) {
+        PhaseTimes times(PhaseClock run) {
+            return PhaseTimes.of(preview.estimate().phases().plan(), run.phases(), Duration.ZERO);
+        }
+    }
 
     /// Describes a restore without changing anything, or reports why the target is unreachable.
     ///
@@ -86,13 +97,16 @@ public record RestoreService(
         if (skipped.isPresent()) {
             return describe(request, sources, plan, spec, Optional.empty(), skipped);
         }
+        // The restore itself does not download the backup to summarize it.
+        Duration planning = commandTime.elapsed();
         try (var transfer = progress.transfer();
                 var inputs = sources.fetch(point, transfer)) {
             var contents = RestoreContents.of(ContentSummary.of(inputs));
             var fetched =
                     new RestorePlan(
                             sources.resolver().withChain(point, inputs.chain()), plan.options());
-            return describe(request, sources, fetched, spec, Optional.of(contents), skipped);
+            return describe(request, sources, fetched, spec, Optional.of(contents), skipped)
+                    .plannedIn(planning);
         }
     }
 
@@ -272,7 +286,8 @@ public record RestoreService(
                 replacesNothing && large && !sources.forked()
                         ? Agreement.UNKNOWN
                         : sources.compareWithCluster(plan.point());
-        return describe(request, sources, plan, spec, contents, skipped, running);
+        return describe(request, sources, plan, spec, contents, skipped, running)
+                .plannedIn(commandTime.elapsed());
     }
 
     /// @param running whether the running cluster has the data of the restore point
@@ -301,8 +316,18 @@ public record RestoreService(
                 RestoreRates.read(scope.managerState().root())
                         .estimate(plan.point().chain(), scope.address().toString(), members)
                         .withWait(wait);
+        Duration backups = Duration.ZERO;
+        if (request.destination() instanceof RestoreRequest.InPlace inPlace) {
+            backups =
+                    estimate.backups(
+                            inPlace.view().voters().stream().anyMatch(MemberView::healthy));
+        }
+        var expected =
+                new RestorePreview.Estimate(
+                        PhaseTimes.of(Duration.ZERO, estimate.phases(), backups),
+                        estimate.firstGuess());
         return RestorePreview.Reachable.of(
-                request, plan, members, source, spec, estimate, contents, skipped, running);
+                request, plan, members, source, spec, expected, contents, skipped, running);
     }
 
     /// Runs the restore.
@@ -330,6 +355,7 @@ public record RestoreService(
             ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().inputs().plan();
+        var time = new PhaseClock(clock);
         var binaries = installer.binaries(plan.options().version(), progress);
         try (var cluster = prepare(planned, destination, progress);
                 var _ = progress.resumable();
@@ -353,7 +379,10 @@ public record RestoreService(
                         report.phases());
             }
             ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
-            return RestoreResult.of(report);
+            time.assign(report.phases());
+            // The rest has created the CAs and the state of the cluster.
+            time.end(Part.INSTALL);
+            return RestoreResult.of(report, planned.times(time));
         }
     }
 
@@ -389,6 +418,7 @@ public record RestoreService(
 
         var plan = planned.preview().inputs().plan();
         var sources = planned.sources();
+        var time = new PhaseClock(clock);
         var staging = ScratchDirectory.at(stagingDirectory(file));
         try (var transfer = progress.transfer()) {
             var partial = staging.newFile();
@@ -396,15 +426,11 @@ public record RestoreService(
                     new SnapshotRebuilder(sources.source(plan.point().target()), plan, clock)
                             .writeTo(partial, sources.scratch(), staging, transfer);
             Files.move(partial, file);
-            var phases =
-                    new Phases(
-                            rebuilt.fetch(),
-                            rebuilt.rebuild(),
-                            Duration.ZERO,
-                            Duration.ZERO,
-                            Duration.ZERO);
-            recordRates(scope, rebuilt.snapshot().chain(), 0, phases);
-            return RestoreResult.of(file, plan.point().lineage(), rebuilt.snapshot(), phases);
+            time.assign(Part.FETCH, rebuilt.fetch());
+            time.end(Part.REBUILD);
+            recordRates(scope, rebuilt.snapshot().chain(), 0, time.phases());
+            return RestoreResult.of(
+                    file, plan.point().lineage(), rebuilt.snapshot(), planned.times(time));
         } finally {
             staging.removeWhenEmpty();
         }

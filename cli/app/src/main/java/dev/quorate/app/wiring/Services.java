@@ -1,5 +1,6 @@
 package dev.quorate.app.wiring;
 
+import dev.quorate.Stopwatch;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdReleaseService;
 import dev.quorate.app.ProgressListener;
@@ -84,10 +85,14 @@ public final class Services {
     private final Ports ports;
     private final Clusters clusters;
 
+    /// A command creates its services when it begins.
+    private final Stopwatch commandTime;
+
     /// @param variables the environment variables of the process
     public Services(Map<String, String> variables, Ports ports) {
         this.variables = variables;
         this.ports = ports;
+        this.commandTime = Stopwatch.start(ports.connector().clock());
         this.clusters = new Clusters(variables, ports.state(), ports.connector(), ports.ids());
     }
 
@@ -222,7 +227,8 @@ public final class Services {
                 new SourcePlanner(repositories(), snapshotFiles(), this::restores),
                 repositories(),
                 clusterBinaries(),
-                ports.restoreTool());
+                ports.restoreTool(),
+                commandTime);
     }
 
     public InventoryService inventory(Cluster cluster) {
@@ -316,7 +322,8 @@ public final class Services {
     }
 
     public RestoreService restores(BackupScope scope) {
-        return new RestoreService(clusters, specs(), ports.installer(), clock(), scope);
+        return new RestoreService(
+                clusters, specs(), ports.installer(), clock(), scope, commandTime);
     }
 
     public RolloutService rollouts() {

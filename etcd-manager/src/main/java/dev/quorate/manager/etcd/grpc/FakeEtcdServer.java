@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 
 import dev.quorate.certs.MemberFiles;
@@ -12,12 +13,14 @@ import dev.quorate.manager.etcd.proto.Member;
 import dev.quorate.manager.etcd.proto.MemberListResponse;
 import dev.quorate.manager.etcd.proto.RangeResponse;
 import dev.quorate.manager.etcd.proto.ResponseHeader;
+import dev.quorate.manager.etcd.proto.SnapshotResponse;
 import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
@@ -47,7 +50,8 @@ public final class FakeEtcdServer implements AutoCloseable {
     /// @param index the index of this server's host
     /// @param files provides the server certificate; clients need a certificate from the same CA
     /// @throws IOException if the port is in use
-    public static FakeEtcdServer at(List<HostSpec> hosts, int index, MemberFiles files)
+    public static FakeEtcdServer at(
+            List<HostSpec> hosts, int index, MemberFiles files, byte[] snapshot)
             throws IOException {
         var pair = files.server();
         var keys = Tls.keyManager(pair.certificateFile(), pair.keyFile());
@@ -90,22 +94,32 @@ public final class FakeEtcdServer implements AutoCloseable {
                                 new InetSocketAddress(
                                         hosts.get(index).address(), hosts.get(index).clientPort()))
                         .sslContext(tls)
-                        .addService(always(MaintenanceGrpc.getStatusMethod(), status))
+                        .addService(maintenance(status, snapshot))
                         .addService(always(ClusterGrpc.getMemberListMethod(), members))
                         .addService(always(KVGrpc.getRangeMethod(), read))
                         .build()
                         .start());
     }
 
+    private static ServerServiceDefinition maintenance(StatusResponse status, byte[] snapshot) {
+        var whole = SnapshotResponse.newBuilder().setBlob(ByteString.copyFrom(snapshot)).build();
+        return ServerServiceDefinition.builder(MaintenanceGrpc.SERVICE_NAME)
+                .addMethod(MaintenanceGrpc.getStatusMethod(), answering(status))
+                .addMethod(MaintenanceGrpc.getSnapshotMethod(), answering(whole))
+                .build();
+    }
+
+    private static <Q, A> ServerCallHandler<Q, A> answering(A answer) {
+        return ServerCalls.asyncUnaryCall((request, caller) -> {
+            caller.onNext(answer);
+            caller.onCompleted();
+        });
+    }
+
     private static <Q extends Message, A extends Message> ServerServiceDefinition always(
             MethodDescriptor<Q, A> method, A answer) {
         return ServerServiceDefinition.builder(method.getServiceName())
-                .addMethod(
-                        method,
-                        ServerCalls.asyncUnaryCall((request, caller) -> {
-                            caller.onNext(answer);
-                            caller.onCompleted();
-                        }))
+                .addMethod(method, answering(answer))
                 .build();
     }
 

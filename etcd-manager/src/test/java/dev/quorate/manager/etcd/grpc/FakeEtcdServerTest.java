@@ -36,7 +36,7 @@ class FakeEtcdServerTest {
         var endpoint = new Endpoint(hosts.getFirst().address(), hosts.getFirst().clientPort());
         var own = pki.client(ClusterPki.OWN_CLIENT);
 
-        try (var _ = FakeEtcdServer.at(hosts, 0, files);
+        try (var _ = FakeEtcdServer.at(hosts, 0, files, new byte[0]);
                 var etcd =
                         new GrpcEtcd(
                                 ClientCredentials.mutualTls(
