@@ -1,10 +1,18 @@
 package dev.quorate.tests.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.replace.Prerequisite;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -20,6 +28,8 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 
 /// Tests the preflight where it needs no test hosts. `InPlaceDriverContract` tests each target.
 class PreflightIT {
@@ -80,5 +90,35 @@ class PreflightIT {
                         "--to-file",
                         directory + "/absent/db")
                 .expectRefusal(2, "does not exist");
+    }
+
+    @Test
+    void refusesABackupWithAuthenticationIfTheSpecHasNoUser() throws Exception {
+        try (var etcd = ExternalEtcd.start(VERSION, directory, 1, ExternalEtcd.Transport.PLAIN)) {
+            ExternalSpec anonymous = etcd.spec();
+            var _ = new AdoptedCluster(quorate, etcd.enableAuth(), directory);
+            var services = Services.system(quorate.environment(), InstantSource.system());
+            try (BackupScope scope =
+                    services.repositories().openForReading("prod", Optional.empty())) {
+                Cluster cluster = scope.cluster().orElseThrow();
+                Manifest backup = scope.catalog().backups().getFirst().manifest();
+                Function<ClusterSpec, Prerequisite> check =
+                        spec ->
+                                new RestorePreflight(
+                                                cluster,
+                                                spec,
+                                                services.clusterBinaries(),
+                                                RestorePreflight.Depth.FULL,
+                                                ProgressListener.NONE)
+                                        .credentials(backup);
+
+                check.apply(cluster.spec()).check().run();
+                assertThatThrownBy(
+                                check.apply(AdoptedSpec.withAccess(cluster.spec(), anonymous))
+                                                .check()
+                                        ::run)
+                        .hasMessageContaining("the spec has no user");
+            }
+        }
     }
 }

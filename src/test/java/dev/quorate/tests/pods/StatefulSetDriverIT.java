@@ -14,16 +14,19 @@ import dev.quorate.tests.hosts.TestHost;
 import dev.quorate.tests.restores.InPlaceDriverContract;
 import dev.quorate.tests.restores.Obstacle;
 
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 
 /// Runs the contract on a StatefulSet with the layout of etcd's own example, from this machine.
@@ -138,6 +141,37 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         return kubernetes.kubectl("-n %s %s".formatted(namespace, arguments).split(" "));
     }
 
+    private AutoCloseable demandReplicas() throws Exception {
+        Path policy =
+                Files.writeString(
+                        files.resolve("policy.yaml"),
+                        """
+                        apiVersion: admissionregistration.k8s.io/v1
+                        kind: ValidatingAdmissionPolicy
+                        metadata: {name: %1$s}
+                        spec:
+                          matchConstraints:
+                            resourceRules: [{apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [statefulsets]}]
+                          validations: [{expression: "request.namespace != '%1$s' || object.spec.replicas > 0"}]
+                        ---
+                        apiVersion: admissionregistration.k8s.io/v1
+                        kind: ValidatingAdmissionPolicyBinding
+                        metadata: {name: %1$s}
+                        spec: {policyName: %1$s, validationActions: [Deny]}
+                        """
+                                .formatted(namespace));
+        String scale =
+                "kubectl -n %s patch statefulset etcd --dry-run=server -p '{\"spec\":{\"replicas\":0}}'"
+                        .formatted(namespace);
+        Callable<Boolean> admitted = () -> kubernetes.workstation().run(scale).exitCode() == 0;
+        kubectl("apply -f " + policy);
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !admitted.call());
+        return () -> {
+            kubectl("delete -f " + policy);
+            Awaitility.await().atMost(Duration.ofMinutes(1)).until(admitted);
+        };
+    }
+
     private Obstacle without(String right, String cause) {
         return Obstacle.of(
                 cause,
@@ -152,7 +186,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         return List.of(
                 without("get persistentvolumeclaims", "persistentvolumeclaims"),
                 without("patch statefulsets", "may not patch statefulsets"),
-                without("delete pods", "may not delete pods"),
+                Obstacle.of("cannot be scaled to zero", this::demandReplicas),
                 without("list jobs", "may not list jobs"),
                 without("create jobs", "jobs"),
                 without("get pods/exec", "pods/exec"),
@@ -175,6 +209,8 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         kubectl("delete jobs,pods --all");
         kubectl("set image statefulset/etcd *=localhost/unversioned:latest");
         String volume = "/var/lib/volumes/%s/data-etcd-1".formatted(namespace);
-        return List.of(Obstacle.nearlyFull(node, volume).foundOnlyInFull());
+        return List.of(
+                Obstacle.nearlyFull(node, volume).foundOnlyInFull(),
+                Obstacle.unwritable(node, volume).foundOnlyInFull());
     }
 }

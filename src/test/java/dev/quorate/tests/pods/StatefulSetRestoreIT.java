@@ -163,6 +163,9 @@ class StatefulSetRestoreIT {
         assertThat(undo.get().err())
                 .containsPattern("etcd-\\d +etcd-\\d +%d +exact +selected".formatted(good + 2));
         kubectl(etcd, "wait pod -l app=etcd --for condition=Ready --timeout 4m");
+        // The preflight must not record the unfinished restore, which would suspend archiving.
+        assertThat(succeed(release, "dr drill -c prod").err())
+                .contains("Restore in place: not checked");
         etcd.etcdctl("put", "served", "since the start");
         release.run("cluster", "status", "prod");
         release.awaitArchived(etcd.revision());

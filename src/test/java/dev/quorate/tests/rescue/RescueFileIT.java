@@ -54,7 +54,7 @@ class RescueFileIT {
         assertThat(report.path("verdict").asString()).isEqualTo("exact-to-revision");
         assertThat(report.path("keys").asInt()).isEqualTo(KEYS);
         assertThat(report.path("damage")).isEmpty();
-        assertThat(report.at("/procedures/etcd").toString()).contains("DATA=DATA_DIR");
+        assertThat(report.at("/procedures/etcd").toString()).contains("DATA=DATA_DIR", "ls -d");
         assertThat(file).hasBinaryContent(snapshot);
     }
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Tests recovery in place when the backups are encrypted or unavailable.
 class EncryptedInPlaceIT {
@@ -66,5 +67,28 @@ class EncryptedInPlaceIT {
         quorate.succeed("backup", "now", "-c", "dev");
         assertThat(cluster.status().toString()).doesNotContain("has no backup");
         assertThat(quorate.run("cluster", "status", "dev").out()).contains("any revision from");
+    }
+
+    @Test
+    void dryRunNeedsTheIdentityOfTheArchiveToo(@TempDir Path directory) throws Exception {
+        var keys = EncryptionFixture.in(directory);
+        try (var fixture = RestoreFixture.start(directory.resolve("home"), "3.6.16")) {
+            fixture.stopArchiver();
+            fixture.cluster.write(
+                    fixture.cluster
+                            .spec()
+                            .withRecipients(List.of(keys.recipient(keys.identity()))));
+            fixture.startArchiver();
+            fixture.awaitArchived(fixture.change("put", "config", "encrypted"));
+            String dryRun = "restore run -c dev --latest --in-place --dry-run";
+
+            fixture.manager.run(dryRun.split(" ")).expectRefusal(12, "--identity");
+            assertThat(
+                            fixture.manager
+                                    .succeed((dryRun + " --identity " + keys.identity()).split(" "))
+                                    .err())
+                    .contains("Replay")
+                    .doesNotContain("The backup is encrypted");
+        }
     }
 }

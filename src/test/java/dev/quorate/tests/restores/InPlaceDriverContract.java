@@ -128,8 +128,11 @@ public abstract class InPlaceDriverContract {
             if (obstacle.readOnly()) {
                 assertThat(found.details()).contains(obstacle.cause());
             } else {
-                assertThat(found.missing()).isEmpty();
-                assertThat(found.notChecked()).isNotEmpty();
+                assertThat(found.details())
+                        .contains("not checked: ")
+                        .doesNotContain(obstacle.cause());
+                assertThat(cli.run("dr", "drill", "-c", "prod").expect(3).err())
+                        .contains(obstacle.cause());
             }
         }
     }

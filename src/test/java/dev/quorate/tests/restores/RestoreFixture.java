@@ -68,7 +68,7 @@ final class RestoreFixture implements AutoCloseable {
     final InProcessCli manager;
     final List<ExpectedState> expectedStates = new ArrayList<>();
     private final EtcdTestBinaries programs;
-    private final Cluster cluster;
+    final Cluster cluster;
     private final StoreAddress address;
     private final BackupStore store;
     private @Nullable Archiving archiving;

@@ -77,10 +77,9 @@ public interface InPlaceDriver extends AutoCloseable {
     void apply(Phase phase, Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException;
 
-    /// Returns since when clients can use the new members, if that is not the end of the last
-    /// phase.
-    default Optional<Instant> servingSince() {
-        return Optional.empty();
+    /// Returns since when clients can use the new members, or empty if they still cannot.
+    default Optional<Instant> servingSince(Instant lastPhaseEnded) {
+        return Optional.of(lastPhaseEnded);
     }
 
     /// Deletes the data that was staged for a replacement and not installed.

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 /// The result of the last preflight of an in-place restore, kept in the state directory for status.
 /// It never affects a cluster's health.
 ///
-/// @param spec the digest of the spec that was checked. A result for another spec is ignored.
+/// @param spec identifies the spec and the incarnation that were checked. A result for others is
+///   ignored.
 /// @param configured false for an installation that only backs up. The first entry of `missing`
 ///   then says why Quorate cannot restore it in place.
 /// @param notChecked the checks that were left out, because they are not read-only
@@ -35,7 +36,11 @@ public record RestoreReadiness(
     /// A prerequisite that is not met.
     ///
     /// @param readOnly whether a read-only check has found it
-    public record Missing(String problem, Remedy next, boolean readOnly) {}
+    public record Missing(String problem, Remedy next, boolean readOnly) {
+        String text() {
+            return readOnly ? problem : problem + " (found by a manual drill)";
+        }
+    }
 
     public boolean ready() {
         return missing.isEmpty();
@@ -54,13 +59,10 @@ public record RestoreReadiness(
     public String details() {
         String text = "";
         if (!ready()) {
-            text =
-                    missing.stream()
-                            .map(Missing::problem)
-                            .collect(Collectors.joining("; ", ": ", ""));
+            text = missing.stream().map(Missing::text).collect(Collectors.joining("; ", ": ", ""));
         }
         if (!notChecked.isEmpty()) {
-            text += "; only a manual drill checks " + String.join(", ", notChecked);
+            text += "; not checked: " + String.join(", ", notChecked);
         }
         return text;
     }
@@ -81,10 +83,15 @@ public record RestoreReadiness(
         file(state).write(this);
     }
 
+    /// Returns the current value for [#spec].
+    public static String subjectOf(StoredClusterState state) throws IOException {
+        return state.specDigest() + " " + state.record().incarnation();
+    }
+
     /// Reads the result for the current spec.
     public static Optional<RestoreReadiness> read(StoredClusterState state) throws IOException {
         Optional<RestoreReadiness> last = file(state).readIfValid();
-        if (last.isPresent() && !last.get().spec.equals(state.specDigest())) {
+        if (last.isPresent() && !last.get().spec.equals(subjectOf(state))) {
             return Optional.empty();
         }
         return last;

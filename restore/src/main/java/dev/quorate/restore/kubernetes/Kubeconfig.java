@@ -99,10 +99,8 @@ public record Kubeconfig(
         return "Kubeconfig[%s, credentials redacted]".formatted(server);
     }
 
-    /// Returns false in a pod that was given no access to the API.
-    public static boolean isProvided(Optional<Path> given, Map<String, String> variables) {
-        return given.isPresent()
-                || !locate(variables).isEmpty()
-                || Files.exists(SERVICE_ACCOUNT.resolve("token"));
+    /// Returns whether this process runs in a pod that has the token of its service account.
+    public static boolean hasServiceAccount() {
+        return Files.exists(SERVICE_ACCOUNT.resolve("token"));
     }
 }

@@ -47,6 +47,7 @@ final class PodStartup {
 
     private final StatefulSetApi api;
     private final List<String> names;
+    private final String container;
     private final InstantSource clock;
     private final NoticeListener notes;
 
@@ -56,6 +57,7 @@ final class PodStartup {
     PodStartup(StatefulSetApi api, List<EtcdPod> pods, InstantSource clock, NoticeListener notes) {
         this.api = api;
         this.names = pods.stream().map(EtcdPod::name).toList();
+        this.container = pods.getFirst().container().path("name").asString("");
         this.clock = clock;
         this.notes = notes;
     }
@@ -119,14 +121,16 @@ final class PodStartup {
                 check(pods, true, deadline);
                 int ready = names.size() - unready(pods).size();
                 if (ready <= names.size() / 2) {
-                    if (deadline.expired()) {
-                        throw timedOut(
-                                "etcd has started, but only %d/%d pods became ready in time"
-                                        .formatted(ready, names.size()),
-                                pods);
-                    }
                     minorityWait = Deadline.after(MINORITY_WAIT);
-                } else if (ready == names.size() || minorityWait.expired()) {
+                }
+                // etcd serves the restored data, so an unready pod must not keep it without
+                // backups.
+                if (ready == names.size() || minorityWait.expired() || deadline.expired()) {
+                    if (ready == 0) {
+                        notes.warning(
+                                "etcd has quorum, but no pod is ready, so its Service has no"
+                                        + " endpoint");
+                    }
                     warnOfUnready(pods);
                     awaited = true;
                     return;
@@ -137,7 +141,7 @@ final class PodStartup {
     }
 
     private List<PodStatus> read() throws InterruptedException {
-        return api.pods().stream().map(PodStatus::of).toList();
+        return api.pods().stream().map(pod -> PodStatus.of(pod, container)).toList();
     }
 
     /// Includes the pods that do not exist.

@@ -34,7 +34,8 @@ record PodStatus(String name, boolean ready, Optional<Fault> fault) {
         }
     }
 
-    static PodStatus of(JsonNode pod) {
+    /// @param etcd the name of etcd's container. A failing sidecar does not keep etcd from serving.
+    static PodStatus of(JsonNode pod, String etcd) {
         String name = StatefulSetApi.name(pod);
         if (pod.path("metadata").has("deletionTimestamp")) {
             return new PodStatus(name, false, Optional.empty());
@@ -45,9 +46,18 @@ record PodStatus(String name, boolean ready, Optional<Fault> fault) {
                         .filter(condition -> condition.path("type").asString("").equals("Ready"))
                         .anyMatch(
                                 condition -> condition.path("status").asString("").equals("True"));
+        List<JsonNode> etcdStatus =
+                pod.at("/status/containerStatuses")
+                        .valueStream()
+                        .filter(container -> container.path("name").asString("").equals(etcd))
+                        .toList();
+        if (etcdStatus.stream().anyMatch(container -> container.path("state").has("running"))) {
+            return new PodStatus(name, ready, Optional.empty());
+        }
         Optional<Fault> fault =
-                Stream.of("/status/initContainerStatuses", "/status/containerStatuses")
-                        .flatMap(list -> pod.at(list).valueStream())
+                Stream.concat(
+                                pod.at("/status/initContainerStatuses").valueStream(),
+                                etcdStatus.stream())
                         .flatMap(container -> faultOf(name, container).stream())
                         .findFirst();
         return new PodStatus(name, ready, fault);

@@ -3,6 +3,7 @@ package dev.quorate.restore.statefulset;
 import dev.quorate.Remedy;
 import dev.quorate.restore.kubernetes.KubeClient;
 
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -11,7 +12,7 @@ import java.util.List;
 
 /// Asks the API server whether it would allow each request of an in-place restore. The chart's
 /// value `rbac.restoreStatefulSet` grants the same rights.
-record RestoreRights(StatefulSetApi api) {
+record RestoreRights(StatefulSetApi api, JsonNode set) {
     private static final String REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
     /// @param name empty for all objects
@@ -45,16 +46,22 @@ record RestoreRights(StatefulSetApi api) {
     /// Reading the StatefulSet has already used the other rights.
     private List<Right> needed() {
         String name = api.spec().name();
-        return List.of(
-                patchRight(),
-                new Right("list", "", "pods", "", ""),
-                new Right("get", "", "pods", "", name + "-0"),
-                new Right("delete", "", "pods", "", name + "-0"),
-                new Right("get", "", "pods", "exec", ""),
-                new Right("get", "batch", "jobs", "", ""),
-                new Right("list", "batch", "jobs", "", ""),
-                new Right("create", "batch", "jobs", "", ""),
-                new Right("delete", "batch", "jobs", "", ""));
+        var rights =
+                new ArrayList<>(
+                        List.of(
+                                patchRight(),
+                                new Right("list", "", "pods", "", ""),
+                                new Right("get", "", "pods", "", name + "-0"),
+                                new Right("get", "", "pods", "exec", ""),
+                                new Right("get", "batch", "jobs", "", ""),
+                                new Right("list", "batch", "jobs", "", ""),
+                                new Right("create", "batch", "jobs", "", ""),
+                                new Right("delete", "batch", "jobs", "", "")));
+        // With OrderedReady, the controller deletes no pod while an earlier one is not ready.
+        if (!set.at("/spec/podManagementPolicy").asString("").equals("Parallel")) {
+            rights.add(new Right("delete", "", "pods", "", name + "-0"));
+        }
+        return rights;
     }
 
     private Right patchRight() {

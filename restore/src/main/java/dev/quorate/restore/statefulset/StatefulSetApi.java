@@ -44,6 +44,23 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
         return new StatefulSetApi(spec, new KubeClient(config, timeout));
     }
 
+    /// Returns whether this process runs in a pod whose account may not even read the StatefulSet.
+    public static boolean isWithheld(StatefulSetSpec spec, Map<String, String> variables)
+            throws IOException, InterruptedException {
+        if (spec.kubeconfig().isPresent() || !Kubeconfig.locate(variables).isEmpty()) {
+            return false;
+        }
+        if (!Kubeconfig.hasServiceAccount()) {
+            return true;
+        }
+        try (StatefulSetApi api = connect(spec, variables, KubeClient.TIMEOUT)) {
+            return api.client.get(api.path("statefulsets", spec.name())).status() == 403;
+        } catch (OperatorException _) {
+            // The next request reports the outage of the API.
+            return false;
+        }
+    }
+
     /// Returns the start of a kubectl command for the StatefulSet's namespace.
     public static String kubectl(StatefulSetSpec spec) {
         return "kubectl%s%s -n %s"

@@ -24,6 +24,7 @@ import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.external.ExternalSteps.Step;
@@ -83,7 +84,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
         Optional<EtcdVersion> read() throws IOException;
     }
 
-    /// Reads the StatefulSet, and records a restore that it shows. Starts no Job yet.
+    /// Reads the StatefulSet. Starts no Job yet.
     ///
     /// @param api is closed with this target
     /// @throws OperatorException if the StatefulSet cannot be restored in place
@@ -109,7 +110,21 @@ public final class StatefulSetDriver implements InPlaceDriver {
         this.notes = notes;
         this.starting = starting;
         this.startup = new PodStartup(api, set.pods(), clock, notes);
-        RestoreAnnotation.catchUp(cluster, RestoreAnnotation.read(cluster, set.object()));
+    }
+
+    /// Records a restore that the StatefulSet shows.
+    ///
+    /// @param resuming whether the command may resume it. Any other must not record an unfinished
+    ///   restore, because that would suspend the backups of members that serve.
+    public void catchUp(boolean resuming) throws IOException, InterruptedException {
+        Optional<RestoreAnnotation> last = RestoreAnnotation.read(cluster, set.object());
+        if (!resuming && last.isPresent() && !last.get().finished()) {
+            throw ErrorCode.UNFINISHED.error(
+                    "the in-place restore of cluster \"%s\" has not finished"
+                            .formatted(cluster.name()),
+                    Remedy.rerun(last.get().restore().command()).comment("resume it"));
+        }
+        RestoreAnnotation.catchUp(cluster, last);
     }
 
     private OperatorException unknownVersion() {
@@ -152,7 +167,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
     private void inspect() throws IOException, InterruptedException {
         if (facts.isEmpty()) {
             // Without these rights, the first Job would fail without a reason, or be left behind.
-            new RestoreRights(api).require();
+            new RestoreRights(api, set.object()).require();
         }
         onAll(set.pods(), pod -> facts.put(pod.name(), jobs.call(pod, "facts").lines().toList()));
     }
@@ -241,9 +256,11 @@ public final class StatefulSetDriver implements InPlaceDriver {
     public List<Prerequisite> prerequisites(Intent.Restore request) {
         return List.of(
                 Prerequisite.readOnly(
-                        "the rights in the namespace", new RestoreRights(api)::require),
+                        "the rights in the namespace",
+                        new RestoreRights(api, set.object())::require),
                 Prerequisite.readOnly(
-                        "the admission rules", new RestoreRights(api)::requireAdmittedScaling),
+                        "the admission rules",
+                        new RestoreRights(api, set.object())::requireAdmittedScaling),
                 Prerequisite.withSideEffects(VOLUMES, this::requireUsableVolumes));
     }
 
@@ -445,7 +462,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     @Override
-    public Optional<Instant> servingSince() {
+    public Optional<Instant> servingSince(Instant lastPhaseEnded) {
         return startup.servingSince();
     }
 
@@ -468,8 +485,12 @@ public final class StatefulSetDriver implements InPlaceDriver {
     public void close() {
         var interrupted = Thread.interrupted();
         try (api) {
-            jobs.remove(applied);
-        } catch (OperatorException | InterruptedException _) {
+            // A restore that began after this command may be using the Jobs, and deletes them
+            // itself.
+            if (applied || !restoreIsRunning()) {
+                jobs.remove(applied);
+            }
+        } catch (OperatorException | IOException | InterruptedException _) {
             notes.warning(
                     "cannot delete the temporary Jobs; they expire after 6 hours, or run: "
                             + api.kubectl("delete jobs -l quorate.dev/restore"));
@@ -478,5 +499,13 @@ public final class StatefulSetDriver implements InPlaceDriver {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    private boolean restoreIsRunning() throws IOException {
+        return cluster.state()
+                .locks()
+                .holder(LockManager.Role.OPERATION)
+                .filter(holder -> holder.command().startsWith("restore "))
+                .isPresent();
     }
 }

@@ -22,8 +22,8 @@ class PodStatusTest {
         String text = "{metadata: {name: db-0, %s}, status: {%s}}".formatted(metadata, status);
         return PodStatus.of(
                 JsonMapper.shared()
-                        .valueToTree(
-                                new Load(LoadSettings.builder().build()).loadFromString(text)));
+                        .valueToTree(new Load(LoadSettings.builder().build()).loadFromString(text)),
+                "etcd");
     }
 
     private static PodStatus withContainer(String fields) {
@@ -101,5 +101,19 @@ class PodStatusTest {
         assertThat(PodStatus.preventingQuorum(List.of(failing, running, running), 3)).isEmpty();
         assertThat(PodStatus.preventingQuorum(List.of(failing, failing, running), 3)).isPresent();
         assertThat(PodStatus.preventingQuorum(List.of(failing), 3)).isPresent();
+    }
+
+    @Test
+    void failingSidecarIsNoFaultOfEtcd() {
+        String sidecar = "{name: metrics, %s}".formatted(CRASHING);
+
+        assertThat(pod("", "containerStatuses: [%s]".formatted(sidecar)).fault()).isEmpty();
+        assertThat(
+                        pod(
+                                        "",
+                                        "initContainerStatuses: [%s], containerStatuses: [{name: etcd, state: {running: {}}}]"
+                                                .formatted(sidecar))
+                                .fault())
+                .isEmpty();
     }
 }

@@ -123,14 +123,13 @@ public final class EtcdDiscovery {
                 chosen.spec(), chosen.source(), notes, chosen.member(), chosen.advertised());
     }
 
-    /// Returns the k3s or RKE2 server whose etcd directory contains one of the paths. It need not
+    /// Returns the k3s or RKE2 server whose data or snapshots include one of the paths. It need not
     /// be running.
     public Optional<RancherServer> serverOf(List<Path> paths) {
         for (Installation installation : List.of(Installation.RKE2, Installation.K3S)) {
             try {
                 RancherServer server = new RancherDiscovery(files, root, installation).server();
-                Path data =
-                        RunningEtcd.below(root, server.directory().resolve("db/etcd")).toRealPath();
+                Path data = RunningEtcd.below(root, server.directory().resolve("db")).toRealPath();
                 for (Path path : paths) {
                     if (path.toRealPath().startsWith(data)) {
                         return Optional.of(server);

@@ -1,5 +1,7 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.RemedyStep;
@@ -26,8 +28,8 @@ import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.drill.RestoreReadiness.Missing;
 import dev.quorate.restore.external.ExternalSteps;
-import dev.quorate.restore.kubernetes.Kubeconfig;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.statefulset.StatefulSetApi;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -88,7 +90,7 @@ public record ReadinessService(
         if (isChanging(cluster)) {
             return Optional.empty();
         }
-        String spec = cluster.state().specDigest();
+        String spec = RestoreReadiness.subjectOf(cluster.state());
         var preflight = new RestorePreflight(cluster, cluster.spec(), binaries, depth, progress);
         var findings = new Findings(depth);
         Optional<Missing> setUp = missingSetUp(cluster);
@@ -104,7 +106,7 @@ public record ReadinessService(
                                             setUp.isEmpty(),
                                             findings)));
         }
-        if (isChanging(cluster)) {
+        if (findings.inconclusive || isChanging(cluster)) {
             return Optional.empty();
         }
         var result =
@@ -115,13 +117,19 @@ public record ReadinessService(
                         setUp.isEmpty(),
                         List.copyOf(findings.missing),
                         List.copyOf(findings.notChecked));
-        if (depth == Depth.READ_ONLY) {
+        if (!findings.ranAll) {
             result =
                     RestoreReadiness.read(cluster.state())
                             .map(result::keepingUnchecked)
                             .orElse(result);
         }
-        result.write(cluster.state());
+        try {
+            result.write(cluster.state());
+        } catch (IOException | OperatorException failed) {
+            progress.warning(
+                    "status will not show this preflight: "
+                            + Errors.toOperatorException(failed).problem());
+        }
         return Optional.of(result);
     }
 
@@ -161,16 +169,17 @@ public record ReadinessService(
     }
 
     /// Returns why an installation only backs up, if it does.
-    private Optional<Missing> missingSetUp(Cluster cluster) throws IOException {
+    private Optional<Missing> missingSetUp(Cluster cluster)
+            throws IOException, InterruptedException {
         if (cluster.can(Capability.PROVISION)) {
             return Optional.empty();
         }
         ExternalSpec access = cluster.spec().requireExternal();
         if (access.statefulSet().isPresent()
-                && !Kubeconfig.isProvided(access.statefulSet().get().kubeconfig(), variables)) {
+                && StatefulSetApi.isWithheld(access.statefulSet().get(), variables)) {
             return Optional.of(
                     new Missing(
-                            "this pod has no rights in Kubernetes",
+                            "this pod has no rights on the StatefulSet",
                             Remedy.check(
                                     "upgrade the Helm release with --reuse-values --set"
                                             + " rbac.restoreStatefulSet=true"),
@@ -197,6 +206,10 @@ public record ReadinessService(
         private final Depth depth;
         private final Set<Missing> missing = new LinkedHashSet<>();
         private final Set<String> notChecked = new LinkedHashSet<>();
+        private boolean ranAll;
+
+        /// Whether another operation was in the way.
+        private boolean inconclusive;
 
         Findings(Depth depth) {
             this.depth = depth;
@@ -204,7 +217,17 @@ public record ReadinessService(
 
         void runAll(List<Prerequisite> prerequisites) throws InterruptedException {
             for (Prerequisite prerequisite : prerequisites) {
-                if (prerequisite.readOnly() || depth == Depth.FULL) {
+                if (prerequisite.readOnly()) {
+                    run(prerequisite);
+                }
+            }
+            // Without all rights, a check could create a Job that it cannot delete.
+            ranAll = depth == Depth.FULL && missing.isEmpty();
+            for (Prerequisite prerequisite : prerequisites) {
+                if (prerequisite.readOnly()) {
+                    continue;
+                }
+                if (ranAll) {
                     run(prerequisite);
                 } else {
                     notChecked.add(prerequisite.subject());
@@ -222,6 +245,8 @@ public record ReadinessService(
                     throw new InterruptedException("the preflight was interrupted");
                 }
                 OperatorException error = Errors.toOperatorException(failed);
+                inconclusive |=
+                        error.failure() == Failure.BUSY || error.code() == ErrorCode.UNFINISHED;
                 String problem =
                         error.problem().lines().findFirst().orElse("").replaceFirst(":$", "");
                 missing.add(

@@ -95,6 +95,9 @@ public record InPlaceDrivers(
         InPlaceDriver driver = chosen.driver();
         InPlaceCluster opened = null;
         try {
+            if (driver instanceof StatefulSetDriver statefulSet) {
+                statefulSet.catchUp(/* resuming= */ readData);
+            }
             if (readData) {
                 Set<String> backedUp =
                         chosen.mayHaveForgotten() ? backedUp(cluster, options) : Set.of();
@@ -141,16 +144,21 @@ public record InPlaceDrivers(
         var api =
                 StatefulSetApi.connect(
                         spec.access().statefulSet().orElseThrow(), variables, KubeClient.TIMEOUT);
-        var driver =
-                new StatefulSetDriver(
-                        cluster,
-                        api,
-                        targetOptions(options, progress),
-                        cluster.clock(),
-                        progress,
-                        id -> openLineage(cluster, id),
-                        () -> backedUpVersion(cluster, options));
-        return new Chosen(driver, Optional.empty(), spec, false, false);
+        try {
+            var driver =
+                    new StatefulSetDriver(
+                            cluster,
+                            api,
+                            targetOptions(options, progress),
+                            cluster.clock(),
+                            progress,
+                            id -> openLineage(cluster, id),
+                            () -> backedUpVersion(cluster, options));
+            return new Chosen(driver, Optional.empty(), spec, false, false);
+        } catch (OperatorException | IOException | InterruptedException failed) {
+            api.close();
+            throw failed;
+        }
     }
 
     private Optional<EtcdVersion> backedUpVersion(Cluster cluster, Options options)

@@ -453,6 +453,8 @@ public final class InPlacePlanner implements Closeable {
             if (refused.code() != ErrorCode.SCRATCH_SPACE) {
                 throw refused;
             }
+            // If not even an empty database fits, measuring would be in vain.
+            preflight.require(preflight.toBegin(driver, request, plan, 0));
             preflight.require(preflight.toBegin(driver, request, plan, measureDatabase(source)));
         }
     }

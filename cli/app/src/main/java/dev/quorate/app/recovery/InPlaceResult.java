@@ -15,7 +15,7 @@ import java.util.Optional;
 /// @param savedBackup the held backup that, with any archived changes after it, has the state
 ///   before the restore
 /// @param outageSeconds from stopping the first old member until clients could use the new ones;
-///   empty if the outage may have begun earlier
+///   empty if the outage may have begun earlier, or has not ended
 /// @param remaining the commands that the owner of an external cluster still has to run
 public record InPlaceResult(
         String cluster,

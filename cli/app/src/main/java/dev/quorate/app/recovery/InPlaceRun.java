@@ -144,7 +144,7 @@ public final class InPlaceRun {
             throws IOException, InterruptedException {
         ClusterRecord record = handle.record();
         InPlace committed = record.inPlace().orElseThrow();
-        Duration untilServing = swapStartAndVerify(replacement, committed);
+        Optional<Duration> untilServing = swapStartAndVerify(replacement, committed);
         Remedy remaining = cluster.driver().conclude(record.restore());
         backUpRestoredData(source, committed);
         ClusterView view = cluster.observe();
@@ -235,7 +235,7 @@ public final class InPlaceRun {
     }
 
     /// Runs the remaining phases, and returns the time until the cluster was back in service.
-    private Duration swapStartAndVerify(DataReplacement replacement, InPlace committed)
+    private Optional<Duration> swapStartAndVerify(DataReplacement replacement, InPlace committed)
             throws IOException, InterruptedException {
         InstantSource clock = handle.clock();
         Instant begun = clock.instant();
@@ -252,8 +252,10 @@ public final class InPlaceRun {
                     "only %d of the %d restored members are reachable and have their data"
                             .formatted(intact.size(), planned));
         }
-        return Duration.between(
-                begun, replacement.driver().servingSince().orElseGet(servingAt::get));
+        return replacement
+                .driver()
+                .servingSince(servingAt.get())
+                .map(end -> Duration.between(begun, end));
     }
 
     /// Without a backup in the new lineage, `--latest` would mean the data that was just replaced.
@@ -280,7 +282,7 @@ public final class InPlaceRun {
             ClusterRecord record,
             ClusterView view,
             Optional<RestoreVerification> verified,
-            Duration untilServing,
+            Optional<Duration> untilServing,
             Remedy remaining)
             throws IOException {
         InPlace committed = record.inPlace().orElseThrow();
@@ -302,7 +304,7 @@ public final class InPlaceRun {
                 verified.map(RestoreVerification::keys),
                 verified.filter(RestoreVerification::matchesSnapshot).isPresent(),
                 committed.previous().backup(),
-                wasDownBefore(committed.request()) ? Optional.empty() : Optional.of(untilServing),
+                wasDownBefore(committed.request()) ? Optional.empty() : untilServing,
                 remaining);
     }
 

@@ -157,6 +157,10 @@ public record RescueProcedures(
                                             ? "DATA_DIR"
                                             : quoted(own.dataDir().toString())));
         }
+        if (lines.indexOf("DATA=DATA_DIR\n") >= 0) {
+            // The next command must not run with the placeholder.
+            lines.append("ls -d \"$DATA\" &&\n");
+        }
         return lines.toString();
     }
 

@@ -33,6 +33,7 @@ import dev.quorate.restore.plan.LogSearch;
 import dev.quorate.restore.plan.NearestPoint;
 import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestorableCatalog;
+import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestorePointResolver;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -335,6 +336,13 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             scratch = scope.scratch();
         }
         return scratch;
+    }
+
+    /// Refuses identities that open only a part of a chain. The recipients may have changed after
+    /// its snapshot.
+    void requireDecryptable(RestoreChain chain) throws IOException {
+        scope.repository().requireDecryptable(chain.base().manifest());
+        log.requireDecryptable(chain.segments());
     }
 
     /// Downloads the inputs of a restore point. The caller closes them.

@@ -57,9 +57,7 @@ public record RestorePreflight(
     public List<Prerequisite> toBegin(
             InPlaceDriver driver, Intent.Restore request, RestorePlan plan, long databaseBytes) {
         var all = new ArrayList<Prerequisite>();
-        all.add(
-                Prerequisite.readOnly(
-                        "Quorate's etcd user", () -> requireCredentials(plan.base())));
+        all.add(credentials(plan.base()));
         all.add(
                 Prerequisite.readOnly(
                         "the scratch directory", () -> requireScratch(request, plan)));
@@ -83,6 +81,11 @@ public record RestorePreflight(
     /// Returns the check of the binaries that restores, drills and rescues run on this machine.
     public Prerequisite etcd(EtcdVersion version) {
         return Prerequisite.readOnly("etcd's binaries", () -> requireBinaries(version));
+    }
+
+    /// Returns the check that Quorate can log in to the restored members.
+    public Prerequisite credentials(Manifest base) {
+        return Prerequisite.readOnly("Quorate's etcd user", () -> requireCredentials(base));
     }
 
     /// Runs the checks, and throws the first refusal.

@@ -169,7 +169,7 @@ public record RestoreService(
     private Plan planSnapshot(RestoreRequest request, RestoreFacts sources)
             throws IOException, InterruptedException {
         var plan = new RestorePlanner(clusters, request).plan(sources);
-        scope.repository().requireDecryptable(plan.point().chain().base().manifest());
+        sources.requireDecryptable(plan.point().chain());
         return new Plan(
                 describe(
                         request,
@@ -227,7 +227,7 @@ public record RestoreService(
                 unfinished.isPresent()
                         ? planner.resume(sources, scope.name(), unfinished.get())
                         : planner.plan(sources);
-        scope.repository().requireDecryptable(plan.point().chain().base().manifest());
+        sources.requireDecryptable(plan.point().chain());
         var begun = unfinished.filter(Unfinished::begun);
 
         var spec = begun.isPresent() ? begun.get().spec() : spec(cluster, sources, plan, progress);

@@ -300,7 +300,7 @@ class EtcdDiscoveryTest {
     void findsTheStoppedServerThatADirectoryBelongsTo() throws Exception {
         write("/etc/systemd/system/k3s-a.service", "ExecStart=/bin/k3s server -d /srv/a");
         Path k3s = write("/srv/a/server/db/etcd/member/snap/db", "");
-        Path rke2 = write(installRancher("rke2") + "db/etcd/member/snap/db", "");
+        Path rke2 = write(installRancher("rke2") + "db/snapshots/etcd-snapshot-1", "");
         var discovery = new EtcdDiscovery(root);
 
         assertThat(discovery.serverOf(List.of(k3s)).map(RancherServer::stopCommand))

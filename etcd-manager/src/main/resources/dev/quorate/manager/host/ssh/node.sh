@@ -95,7 +95,8 @@ preflight() {
     shift
     for file; do
         # A unit may create its files in /run when it starts.
-        [ -e "$file" ] || [ "${file#/run/}" != "$file" ] || refuse "$file is missing, so etcd would not start again"
+        case $file in /run/* | /var/run/*) continue ;; esac
+        [ -e "$file" ] || refuse "$file is missing, so etcd would not start again"
     done
 }
 
