@@ -37,7 +37,7 @@ class RootScriptsTest {
                     "member.sh",
                     "pid",
                     "volume.sh",
-                    "mount");
+                    "mount|bytes");
 
     /// The functions whose arguments are paths of root, or configuration that is only read.
     private static final Set<String> SAFE_FUNCTIONS =
