@@ -70,7 +70,7 @@ final class RestoreFixture implements AutoCloseable {
     private final EtcdTestBinaries programs;
     final Cluster cluster;
     private final StoreAddress address;
-    private final BackupStore store;
+    final BackupStore store;
     private @Nullable Archiving archiving;
 
     /// The cluster's keys at one revision.

@@ -2,7 +2,6 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.spec.value.MemberId;
@@ -427,19 +426,21 @@ class RecoveryScenariosTest {
     @Test
     void phasesAddUpToTheWholeCommand() throws IOException {
         Story.play(story -> {
-            String restore = story.backUp();
+            story.backUp();
+            Site.HOSTS.stream().skip(1).forEach(host -> story.deployment.wipe(host, true));
             Instant began = story.deployment.site.now();
 
-            JsonNode seconds = story.run(restore + " -o json").expect(0).json().path("seconds");
+            JsonNode seconds =
+                    story.run("dr recover-quorum -o json").expect(0).json().path("seconds");
 
             double whole = Duration.between(began, story.deployment.site.now()).toMillis() / 1000.0;
             double sum =
                     Stream.of("plan", "fetch", "rebuild", "install", "start", "verify", "backup")
                             .mapToDouble(phase -> seconds.get(phase).asDouble())
                             .sum();
-            assertThat(sum)
-                    .isCloseTo(seconds.path("total").asDouble(), within(0.001))
-                    .isCloseTo(whole, withinPercentage(2));
+            assertThat(sum).isCloseTo(seconds.path("total").asDouble(), within(0.001));
+            // The model notices the end of a command at the next full second.
+            assertThat(sum).isBetween(whole - 1.01, whole);
             assertThat(seconds.path("plan").asDouble()).isPositive();
             assertThat(seconds.path("backup").asDouble()).isPositive();
         });

@@ -22,6 +22,7 @@ import java.util.List;
 final class StartupTraining {
     private static final String HELP_ONLY = "help";
     private static final String CLUSTER = TrainingCluster.NAME;
+    private static final String ADOPTED = "adopted";
     private static final String[][] WITHOUT_CLUSTER = {
         {"--version"}, {"version"}, {"--help"}, {"--no-such"}
     };
@@ -81,17 +82,22 @@ final class StartupTraining {
         }
     }
 
-    static String[][] withBackups(Path stateRoot, TrainingBucket bucket) {
+    /// The imitated members have no processes, so they are backed up as an adopted cluster.
+    static String[][] withBackups(Path stateRoot, TrainingBucket bucket) throws IOException {
+        String spec = TrainingCluster.writeAdoptedSpec(stateRoot, ADOPTED).toString();
+        String key = stateRoot.resolve("key.pem").toString();
         String file = stateRoot.resolve("restored.db").toString();
         return new String[][] {
-            {"backup", "now", "-c", CLUSTER},
-            {"backup", "list", "-c", CLUSTER},
-            {"restore", "run", "-c", CLUSTER, "--latest", "--to-file", file, "--yes"},
+            {"certs", "signing-key", "--out", key},
+            {"cluster", "adopt", "-f", spec, "--signing-key", key},
+            {"backup", "now", "-c", ADOPTED},
+            {"backup", "list", "-c", ADOPTED},
+            {"restore", "run", "-c", ADOPTED, "--latest", "--to-file", file, "--yes"},
             {
                 "backup",
                 "list",
                 "-c",
-                CLUSTER,
+                ADOPTED,
                 "--store",
                 "s3://training",
                 "--s3-endpoint",

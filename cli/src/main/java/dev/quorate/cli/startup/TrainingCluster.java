@@ -1,7 +1,10 @@
 package dev.quorate.cli.startup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.quorate.backup.snapshot.bolt.DatabaseWriter;
 import dev.quorate.certs.AlternativeName;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.io.DurableFiles;
@@ -161,6 +164,39 @@ public final class TrainingCluster implements AutoCloseable {
             throw new InterruptedIOException();
         } finally {
             DurableFiles.deleteTree(directory);
+        }
+    }
+
+    /// Writes a spec that adopts these members under another name.
+    static Path writeAdoptedSpec(Path stateRoot, String name) throws IOException {
+        try (Cluster cluster = environment(stateRoot).services().clusters().open(NAME)) {
+            var client = cluster.pki().client(ClusterPki.OWN_CLIENT);
+            List<String> endpoints =
+                    cluster.managedSpec().hosts().stream()
+                            .map(host -> "'%s'".formatted(host.clientUrl()))
+                            .toList();
+            Path store = DurableFiles.directory(stateRoot.resolve("backups"));
+            String spec =
+                    """
+                    apiVersion: quorate.dev/v1
+                    kind: EtcdCluster
+                    metadata: {name: %s}
+                    spec:
+                      external:
+                        endpoints: %s
+                        tls: {caFile: '%s', certFile: '%s', keyFile: '%s'}
+                      backup: {store: 'file://%s'}
+                    """
+                            .formatted(
+                                    name,
+                                    endpoints,
+                                    client.trustedFile(),
+                                    client.certificateFile(),
+                                    client.keyFile(),
+                                    store);
+            Path file = stateRoot.resolve(name + ".yaml");
+            DurableFiles.replace(file, spec.getBytes(UTF_8));
+            return file;
         }
     }
 }
