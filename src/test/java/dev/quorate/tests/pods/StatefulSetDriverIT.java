@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -108,16 +109,22 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         kubectl(
                 "create rolebinding restorer --role restorer --serviceaccount %s:restorer"
                         .formatted(namespace));
-        Path file = Files.copy(kubernetes.kubeconfig(), files.resolve("restorer.conf"));
+        Path file = Files.copy(kubernetes().kubeconfig(), files.resolve("restorer.conf"));
         String token = kubectl("create token restorer").strip();
-        kubernetes.kubectl(
-                "--kubeconfig=" + file,
-                "config",
-                "set-credentials",
-                "restorer",
-                "--token=" + token);
-        kubernetes.kubectl(
-                "--kubeconfig=" + file, "config", "set-context", "--current", "--user=restorer");
+        kubernetes()
+                .kubectl(
+                        "--kubeconfig=" + file,
+                        "config",
+                        "set-credentials",
+                        "restorer",
+                        "--token=" + token);
+        kubernetes()
+                .kubectl(
+                        "--kubeconfig=" + file,
+                        "config",
+                        "set-context",
+                        "--current",
+                        "--user=restorer");
         return file;
     }
 
@@ -138,7 +145,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
     }
 
     private String kubectl(String arguments) {
-        return kubernetes.kubectl("-n %s %s".formatted(namespace, arguments).split(" "));
+        return kubernetes().kubectl("-n %s %s".formatted(namespace, arguments).split(" "));
     }
 
     private AutoCloseable demandReplicas() throws Exception {
@@ -163,7 +170,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         String scale =
                 "kubectl -n %s patch statefulset etcd --dry-run=server -p '{\"spec\":{\"replicas\":0}}'"
                         .formatted(namespace);
-        Callable<Boolean> admitted = () -> kubernetes.workstation().run(scale).exitCode() == 0;
+        Callable<Boolean> admitted = () -> kubernetes().workstation().run(scale).exitCode() == 0;
         kubectl("apply -f " + policy);
         Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !admitted.call());
         return () -> {
@@ -196,7 +203,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
     /// The tag then says nothing about the version, as under APISIX.
     @Override
     protected List<Obstacle> stopEtcd() {
-        TestHost node = kubernetes.node();
+        TestHost node = kubernetes().node();
         String image =
                 kubectl(
                                 "get statefulset etcd -o"
@@ -212,5 +219,9 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         return List.of(
                 Obstacle.nearlyFull(node, volume).foundOnlyInFull(),
                 Obstacle.unwritable(node, volume).foundOnlyInFull());
+    }
+
+    private PodCluster kubernetes() {
+        return Objects.requireNonNull(kubernetes);
     }
 }

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /// Runs the contract on systemd units with a configuration file and a separate log directory.
@@ -51,11 +52,11 @@ class SystemdDriverIT extends InPlaceDriverContract {
 
     @Override
     protected List<Obstacle> obstacles() {
-        TestHost node = etcd.hosts().host(2);
+        TestHost node = etcd().hosts().host(2);
         String dropIns = "/etc/systemd/system/store@.service.d";
         return List.of(
                 Obstacle.withoutSudo(node),
-                Obstacle.unwritable(node, etcd.style().data),
+                Obstacle.unwritable(node, etcd().style().data),
                 Obstacle.unwritable(node, "/srv/log"),
                 Obstacle.unwritable(node, "/etc/systemd/system"),
                 Obstacle.missing(node, "/usr/bin/gzip", "gzip is not installed"),
@@ -71,10 +72,10 @@ class SystemdDriverIT extends InPlaceDriverContract {
 
     @Override
     protected List<Obstacle> stopEtcd() {
-        etcd.hosts().concurrently(node -> node.succeed("systemctl stop " + etcd.style().unit));
-        TestHost node = etcd.hosts().host(3);
+        etcd().hosts().concurrently(node -> node.succeed("systemctl stop " + etcd().style().unit));
+        TestHost node = etcd().hosts().host(3);
         return List.of(
-                Obstacle.nearlyFull(node, etcd.style().data),
+                Obstacle.nearlyFull(node, etcd().style().data),
                 Obstacle.nearlyFull(node, "/srv/log"));
     }
 
@@ -105,5 +106,9 @@ class SystemdDriverIT extends InPlaceDriverContract {
                 adopted.err().replaceFirst("(?s).*quorate (cluster adopt [^#]*?) +#.*", "$1");
         assertThat(quorate.succeed((suggested + " --yes").split(" ")).err())
                 .contains("Restore in place: ready");
+    }
+
+    private SystemdEtcd etcd() {
+        return Objects.requireNonNull(etcd);
     }
 }
