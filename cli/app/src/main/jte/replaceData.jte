@@ -49,7 +49,7 @@ Wait for the API server:
 until kubectl --kubeconfig /etc/kubernetes/admin.conf get --raw /readyz; do sleep 5; done
 ```
 @else
-Stop the clients, including any Kubernetes API servers. Then, on every node:
+Make sure that root finds `${owner.tool()}` on every node. Stop the clients, including any Kubernetes API servers. Then, on every node:
 
 ```sh
 ${owner.control("stop", "stop")}

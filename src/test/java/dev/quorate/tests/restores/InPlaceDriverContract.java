@@ -94,6 +94,8 @@ public abstract class InPlaceDriverContract {
             cluster.state().write(KnownMembers.NONE);
         }
         quorate.succeed((RESTORE + " --dry-run").split(" "));
+        assertThat(quorate.run("cluster", "status", "-c", "prod").out())
+                .contains("restore in place: ready");
         assertThat(quorate.succeed(RESTORE.split(" ")).out()).contains("Restored revision");
     }
 
@@ -122,6 +124,9 @@ public abstract class InPlaceDriverContract {
             dryRun.expectRefusal(dryRun.exitCode(), obstacle.cause());
             cli.run(RESTORE.split(" ")).expectRefusal(dryRun.exitCode(), obstacle.cause());
             assertThat(cluster.record()).isEqualTo(before);
+            assertThat(RestoreReadiness.read(cluster.state()).orElseThrow().details())
+                    .as("the result that status shows")
+                    .contains(obstacle.cause());
 
             RestoreReadiness found =
                     services.readiness().checkLatest(cluster, ProgressListener.NONE).orElseThrow();

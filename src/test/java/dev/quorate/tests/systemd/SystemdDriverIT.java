@@ -53,7 +53,7 @@ class SystemdDriverIT extends InPlaceDriverContract {
     @Override
     protected List<Obstacle> obstacles() {
         TestHost node = etcd().hosts().host(2);
-        String dropIns = "/etc/systemd/system/store@.service.d";
+
         return List.of(
                 Obstacle.withoutSudo(node),
                 Obstacle.unwritable(node, etcd().style().data),
@@ -64,10 +64,22 @@ class SystemdDriverIT extends InPlaceDriverContract {
                 Obstacle.missing(node, "/etc/ssl/etcd/ssl/ca.pem", "etcd would not start again"),
                 Obstacle.on(
                         node,
-                        "RefuseManualStop",
-                        "mkdir %1$s; printf '[Unit]\\nRefuseManualStop=yes\\n' >%1$s/keep.conf; systemctl daemon-reload"
-                                .formatted(dropIns),
-                        "rm -r %s; systemctl daemon-reload".formatted(dropIns)));
+                        "user store cannot run",
+                        "chmod 700 /usr/local/bin/etcd",
+                        "chmod 755 /usr/local/bin/etcd"),
+                withSetting(node, "RefuseManualStop=yes", "RefuseManualStop"),
+                withSetting(node, "Requires=gone.service", "requires gone.service"),
+                withSetting(node, "ConditionPathExists=/gone", "no longer holds"));
+    }
+
+    private static Obstacle withSetting(TestHost node, String setting, String cause) {
+        String dropIns = "/etc/systemd/system/store@.service.d";
+        return Obstacle.on(
+                node,
+                cause,
+                "mkdir %1$s; printf '[Unit]\\n%2$s\\n' >%1$s/extra.conf; systemctl daemon-reload"
+                        .formatted(dropIns, setting),
+                "rm -r %s; systemctl daemon-reload".formatted(dropIns));
     }
 
     @Override

@@ -116,7 +116,8 @@ class SystemdRecoveryIT extends SystemdScenario {
                             .out();
             SystemdEtcd.append(
                     node, "/etc/default/etcd", added.substring(added.indexOf("ETCD_NAME")));
-            node.succeed("systemctl start etcd");
+            node.succeed(
+                    recovered.err().replaceFirst("(?s).*(sudo systemctl enable [^\n]*).*", "$1"));
             var id = added.replaceAll("(?s)Member +(\\w+) added.*", "$1");
             await().atMost(DEADLINE)
                     .until(() ->

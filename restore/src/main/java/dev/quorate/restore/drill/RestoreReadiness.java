@@ -1,6 +1,10 @@
 package dev.quorate.restore.drill;
 
+import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Text;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -8,6 +12,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,6 +33,10 @@ public record RestoreReadiness(
         List<String> notChecked) {
     public static final int FORMAT = 1;
 
+    /// These failures concern one command, and not the installation.
+    private static final Set<Failure> NO_PREREQUISITES =
+            Set.of(Failure.BUSY, Failure.INTERRUPTED, Failure.BAD_INPUT, Failure.WRONG_KEY);
+
     public RestoreReadiness {
         missing = List.copyOf(missing);
         notChecked = List.copyOf(notChecked);
@@ -37,6 +46,12 @@ public record RestoreReadiness(
     ///
     /// @param readOnly whether a read-only check has found it
     public record Missing(String problem, Remedy next, boolean readOnly) {
+        /// Returns the first line of a refusal.
+        public static String summary(OperatorException refusal) {
+            return Text.printable(
+                    refusal.problem().lines().findFirst().orElse("").replaceFirst(":$", ""));
+        }
+
         String text() {
             return readOnly ? problem : problem + " (found by a manual drill)";
         }
@@ -77,6 +92,39 @@ public record RestoreReadiness(
                 configured,
                 Stream.concat(missing.stream(), unchecked).toList(),
                 notChecked);
+    }
+
+    /// Corrects the stored result after a restore or a dry run was refused, and returns the
+    /// refusal.
+    public static OperatorException refute(Cluster cluster, OperatorException refusal) {
+        if (!NO_PREREQUISITES.contains(refusal.failure())) {
+            correct(cluster, List.of(new Missing(Missing.summary(refusal), Remedy.NONE, true)));
+        }
+        return refusal;
+    }
+
+    /// Corrects the stored result after a restore or a dry run has passed every check.
+    public static void confirm(Cluster cluster) {
+        correct(cluster, List.of());
+    }
+
+    private static void correct(Cluster cluster, List<Missing> found) {
+        try {
+            Optional<RestoreReadiness> last =
+                    read(cluster.state()).filter(RestoreReadiness::configured);
+            if (last.isPresent() && !last.get().missing.equals(found)) {
+                new RestoreReadiness(
+                                FORMAT,
+                                cluster.clock().instant(),
+                                last.get().spec,
+                                true,
+                                found,
+                                List.of())
+                        .write(cluster.state());
+            }
+        } catch (IOException | OperatorException _) {
+            // Status shows the age of the older result, and the restore does not depend on it.
+        }
     }
 
     public void write(StoredClusterState state) throws IOException {

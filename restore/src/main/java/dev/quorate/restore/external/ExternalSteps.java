@@ -138,7 +138,7 @@ public final class ExternalSteps {
     public void requireVersion(EtcdVersion needed, EtcdVersion running) {
         if (!needed.line().equals(running.line())) {
             throw ErrorCode.UNSUPPORTED_VERSION.error(
-                    "cannot restore a backup of etcd %s: the members run etcd %s"
+                    "cannot restore a backup of etcd %s: the oldest etcd installed for a member is %s"
                             .formatted(needed, running),
                     Subcommand.BACKUP_LIST.on(cluster.name()).comment("shows the other backups"));
         }
@@ -235,7 +235,7 @@ public final class ExternalSteps {
             } else if (silent.isEmpty() || memberWait.expired()) {
                 for (var member : silent) {
                     notes.warning(
-                            "etcd at %s does not respond to this machine, so its data is not verified"
+                            "etcd at %s has not started or does not respond to this machine, so its data is not verified"
                                     .formatted(String.join(", ", member.member().peerUrls())));
                 }
                 return Optional.empty();

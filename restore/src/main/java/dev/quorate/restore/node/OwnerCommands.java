@@ -2,6 +2,7 @@ package dev.quorate.restore.node;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.KnownMembers;
@@ -185,12 +186,33 @@ record OwnerCommands(Nodes nodes) {
     private Remedy addAsLearner(Peer node) {
         Remedy member = Subcommand.ETCDCTL.on(nodes.cluster().name()).with("--", "member");
         Remedy add =
-                member.with("add", node.member(), "--learner", "--peer-urls=" + node.peerUrl())
-                        .comment(
-                                "then enable and start etcd on %s with an empty data directory and the printed settings"
-                                        .formatted(node.member()));
-        return add.then(
-                member.with("promote", "ID")
-                        .comment("with the printed ID, once %s runs".formatted(node.member())));
+                member.with("add", node.member(), "--learner", "--peer-urls=" + node.peerUrl());
+        ExternalNode usual = nodes.usable().getFirst().shell();
+        String old =
+                usual.layout().data()
+                        + "/member"
+                        + (usual.layout().wal().isEmpty() ? "" : " and " + usual.layout().wal());
+        add =
+                add.then(
+                        Remedy.check(
+                                "on %s, move the old data out of the way (%s on the other nodes), and give etcd the printed settings"
+                                        .formatted(node.member(), Text.printable(old))));
+        // An interrupted restore may have left the unit blocked.
+        Remedy start =
+                usual.unit()
+                        .map(unit ->
+                                Remedy.shell(
+                                                "sudo systemctl enable %s && sudo %s"
+                                                        .formatted(
+                                                                unit,
+                                                                SystemdNode.unblockCommand(unit)))
+                                        .comment("on " + node.member()))
+                        .orElse(Remedy.check("start etcd on " + node.member()));
+        return add.then(start)
+                .then(
+                        member.with("promote", "ID")
+                                .comment(
+                                        "with the printed ID, once %s runs"
+                                                .formatted(node.member())));
     }
 }

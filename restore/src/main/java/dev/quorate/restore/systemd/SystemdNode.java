@@ -128,7 +128,13 @@ public record SystemdNode(
 
     @Override
     public void startEtcd(String initialCluster) throws IOException, InterruptedException {
-        shell.call("start etcd", "start_etcd", etcd);
+        try {
+            shell.call("start etcd", "start_etcd", etcd);
+        } catch (OperatorException failed) {
+            throw failed.code() == ErrorCode.HOST_COMMAND_FAILED
+                    ? failed.withRemedy(logCommand("etcd"))
+                    : failed;
+        }
     }
 
     /// Starts etcd on the data that it has, and does not wait.

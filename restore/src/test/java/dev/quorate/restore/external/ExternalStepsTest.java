@@ -85,7 +85,7 @@ class ExternalStepsTest {
     void refusesABackupThatNeedsAnotherEtcd() {
         assertThatThrownBy(() ->
                         steps.requireVersion(EtcdVersion.DEFAULT, EtcdVersion.parse("3.4.23")))
-                .hasMessageContaining("the members run etcd 3.4.23");
+                .hasMessageContaining("the oldest etcd installed for a member is 3.4.23");
     }
 
     @Test

@@ -58,9 +58,16 @@ public final class DataProcedure {
     /// The new log may be copied to another disk, which is safe only between root's directories.
     private static final String REPLACE_LOG =
             """
-            WAL=%s  # must be etcd's --wal-dir
-            (exec 4<new/member; create "$WAL/before-$NOW"; mv /proc/self/fd/4/wal new
+            [ "$WAL" = none ] || (exec 4<new/member; create "$WAL/before-$NOW"; mv /proc/self/fd/4/wal new
                 find .. -maxdepth 1 -name '*.wal' -exec mv -t . {} +; mv -t .. new/*.wal)
+            """;
+
+    /// etcd would replay an old log in a separate directory onto the restored data, and serve the
+    /// result.
+    private static final String FIND_LOG =
+            """
+            if [ -e "$DATA/member/wal" ]; then WAL=none; elif [ ! -e "$DATA/member/snap" ]; then WAL=${WAL:-none}; fi
+            [ -n "${WAL-}" ] || { echo "$DATA has no log. Set WAL to etcd's --wal-dir, or to none if it has no such flag, and repeat this step."; exit 1; }
             """;
 
     private DataProcedure() {}
@@ -75,13 +82,20 @@ public final class DataProcedure {
     ///
     /// @param snapshot an absolute path
     /// @param flags lines of quoted flags for `snapshot restore`, without `--data-dir`
-    /// @param log etcd's separate log directory
+    /// @param log etcd's separate log directory. If none is known, the commands use `$WAL` for data
+    ///   without a log.
     public static String install(
             Tool tool, String snapshot, List<String> flags, Optional<Path> log) {
         var program = quoted(tool.path());
         var file = quoted(snapshot);
         var arguments = String.join(" \\\n    ", flags);
-        var commands = new StringBuilder(BEGIN).append(PREPARE);
+        var commands = new StringBuilder(BEGIN);
+        commands.append(
+                        log.map(path ->
+                                        "WAL=%s  # must be etcd's --wal-dir\n"
+                                                .formatted(quoted(path.toString())))
+                                .orElse(FIND_LOG))
+                .append(PREPARE);
         if (tool.copied()) {
             commands.append(
                     RUN_UNPRIVILEGED.formatted(program, file, ScratchAccount.COPIED, arguments));
@@ -90,10 +104,7 @@ public final class DataProcedure {
                     "%s snapshot restore %s --data-dir new \\\n    %s\n"
                             .formatted(program, file, arguments));
         }
-        commands.append(QUARANTINE);
-        if (log.isPresent()) {
-            commands.append(REPLACE_LOG.formatted(quoted(log.get().toString())));
-        }
+        commands.append(QUARANTINE).append(REPLACE_LOG);
         return commands.append("mv -T new/member ../member )\n").toString();
     }
 

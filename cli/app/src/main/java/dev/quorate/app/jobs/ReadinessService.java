@@ -6,7 +6,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.RemedyStep;
 import dev.quorate.Subcommand;
-import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
@@ -247,11 +246,10 @@ public record ReadinessService(
                 OperatorException error = Errors.toOperatorException(failed);
                 inconclusive |=
                         error.failure() == Failure.BUSY || error.code() == ErrorCode.UNFINISHED;
-                String problem =
-                        error.problem().lines().findFirst().orElse("").replaceFirst(":$", "");
+
                 missing.add(
                         new Missing(
-                                Text.printable(problem),
+                                Missing.summary(error),
                                 repair(error.remedy()),
                                 prerequisite.readOnly()));
                 return false;

@@ -39,6 +39,7 @@ import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.kubeadm.FileReview;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.plan.RestorePoint;
@@ -177,7 +178,7 @@ public final class InPlacePlanner implements Closeable {
             return resumption(report);
         }
         ClusterView view = cluster.observe();
-        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry);
+        InPlaceDriver.Layout layout = place(cluster.version());
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
                 sources.plan(cluster, point, layout, view.revision(), resources);
@@ -244,7 +245,7 @@ public final class InPlacePlanner implements Closeable {
         if (request.kind() == Request.Kind.RECOVERY) {
             cluster.requireNoQuorum(view, from);
         }
-        InPlaceDriver.Layout layout = cluster.layout(cluster.version(), registry);
+        InPlaceDriver.Layout layout = place(cluster.version());
         SelectedData data = selectBest(state, from, report, view, layout);
         return plan(request, data, report, view, layout);
     }
@@ -363,7 +364,14 @@ public final class InPlacePlanner implements Closeable {
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
         notes.addAll(cluster.specChanges(version, binaries.installer()));
-        requireToBegin(layout.request(), source);
+        try {
+            requireToBegin(layout.request(), source);
+        } catch (OperatorException refused) {
+            throw RestoreReadiness.refute(cluster.handle(), refused);
+        }
+        if (layout.unreachable().isEmpty() && cluster.options().specFile().isEmpty()) {
+            RestoreReadiness.confirm(cluster.handle());
+        }
 
         notes.addAll(cluster.planFiles(Optional.of(dataTime(request, data))));
         if (cluster.restoring()) {
@@ -428,6 +436,15 @@ public final class InPlacePlanner implements Closeable {
         // A relative time can mean another revision than it did the last time.
         boolean samePoint = !data.namedByTime() || last.revision() == data.point().revision();
         return last.request().equals(request) && samePoint;
+    }
+
+    private InPlaceDriver.Layout place(EtcdVersion version)
+            throws IOException, InterruptedException {
+        try {
+            return cluster.layout(version, registry);
+        } catch (OperatorException refused) {
+            throw RestoreReadiness.refute(cluster.handle(), refused);
+        }
     }
 
     private RestorePreflight preflight() {

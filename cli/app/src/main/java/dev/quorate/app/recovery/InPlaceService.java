@@ -1,5 +1,6 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.OperatorException;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -17,6 +18,7 @@ import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.SnapshotRebuilder;
+import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.FileReview;
 
@@ -39,7 +41,12 @@ public record InPlaceService(
     public InPlacePlanner open(Cluster cluster, Options options, ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterRegistry registry = clusters.registry();
-        InPlaceCluster opened = targets.open(cluster, options, progress);
+        InPlaceCluster opened;
+        try {
+            opened = targets.open(cluster, options, progress);
+        } catch (OperatorException refused) {
+            throw RestoreReadiness.refute(cluster, refused);
+        }
         return new InPlacePlanner(opened, registry, sources, binaries);
     }
 

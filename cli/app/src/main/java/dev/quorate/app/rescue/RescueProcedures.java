@@ -81,6 +81,7 @@ public record RescueProcedures(
                 %s# 1. Stop the control plane. Other pods keep running.
                 flag() { sed -n "s/^ *- --$1=//p" /etc/kubernetes/manifests/etcd.yaml; }
                 NAME=$(flag name) PEER=$(flag initial-advertise-peer-urls) DATA=$(flag data-dir)
+                WAL=$(flag wal-dir | grep . || echo none)
                 systemctl stop kubelet
                 for pid in $(pidof kube-apiserver kube-controller-manager kube-scheduler); do kill -9 "$pid"; done
                 for pid in $(pidof etcd); do ! grep -qzxF -- "--name=$NAME" "/proc/$pid/cmdline" || kill "$pid"; done

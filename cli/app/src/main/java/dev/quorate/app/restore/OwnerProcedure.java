@@ -6,6 +6,7 @@ import dev.quorate.app.host.DataProcedure;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.NodeLayout;
 import dev.quorate.manager.spec.RancherServer;
 
 import java.nio.file.Path;
@@ -164,12 +165,28 @@ public record OwnerProcedure(ExternalSpec spec, List<KnownMembers.Member> member
     ///
     /// @param member empty for any member
     String setData(String member) {
-        return dataDir(member)
-                .map("DATA="::concat)
-                .orElse(
-                        "DATA=DATA_DIR  # not discovered: the absolute path of etcd's --data-dir,"
-                                + " or of its volume on the host\n"
-                                + "ls -d \"$DATA\" &&");
+        return likelyLog(member)
+                + dataDir(member)
+                        .map("DATA="::concat)
+                        .orElse(
+                                "DATA=DATA_DIR  # not discovered: the absolute path of etcd's"
+                                        + " --data-dir, or of its volume on the host\n"
+                                        + "ls -d \"$DATA\" &&");
+    }
+
+    /// A member that was never inspected probably keeps its log where another member does.
+    private String likelyLog(String member) {
+        NodeLayout.Directories logs = spec.layout().wal();
+        if (member.isEmpty() || logs.ofMember(member).isPresent()) {
+            return "";
+        }
+        return members.stream()
+                .flatMap(other -> logs.ofMember(other.name()).stream())
+                .findFirst()
+                .map(path ->
+                        "[ ! -d %1$s ] || WAL=%1$s  # the --wal-dir of another member\n"
+                                .formatted(ShellText.quoted(path.toString())))
+                .orElse("");
     }
 
     List<KnownMembers.Member> started() {

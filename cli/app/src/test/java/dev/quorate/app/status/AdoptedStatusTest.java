@@ -221,6 +221,15 @@ class AdoptedStatusTest {
     }
 
     @Test
+    void restoredVoterThatHasNotStartedShowsItsLogBeforeAnyRemoval() throws Exception {
+        members.set(2, new EtcdMember(new MemberId(3), "", voter(3).peerUrls(), List.of(), false));
+        down.add(3);
+        closedPeerPorts.add(3);
+
+        assertThat(next().getFirst()).startsWith("quorate member logs ");
+    }
+
+    @Test
     void learnerOfARunningOperationIsLeftAlone() throws Exception {
         addUnstartedLearner();
 

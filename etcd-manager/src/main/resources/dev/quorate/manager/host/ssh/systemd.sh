@@ -69,6 +69,29 @@ require_stoppable() {
     for setting in RefuseManualStop RefuseManualStart; do
         [ "$(property "$1" $setting)" != yes ] || refuse "$1 has $setting=yes"
     done
+    require_startable "$1"
+}
+
+# require_startable UNIT. A unit keeps running after a change with which it cannot start.
+require_startable() {
+    for needed in $(property "$1" Requires,Requisite,BindsTo); do
+        # systemd quotes a name with a backslash.
+        case $needed in '"'*) continue ;; esac
+        [ "$(systemctl show -p LoadState --value -- "$needed")" = loaded ] || refuse "$1 requires $needed, which is missing or masked"
+    done
+    program=$(property "$1" ExecStart | sed -n 's/^{ path=\([^;]*\) ;.*/\1/p')
+    account=${owner%:*} group=${owner#*:}
+    [ -n "$(property "$1" SupplementaryGroups)" ] ||
+        setpriv --reuid "$account" --regid "${group:-$(id -g "$account")}" --init-groups test -x "$program" ||
+        refuse "user $account cannot run $program"
+    # A unit that is down may lack only what the restore puts back.
+    [ -e "$data/member" ] && [ "$(property "$1" ActiveState)" = active ] && ! has_drop_in "$1" || return 0
+    working=$(property "$1" WorkingDirectory)
+    case $working in /*) [ -d "$working" ] || refuse "the working directory $working of $1 is missing" ;; esac
+    # systemd has this option since version 250.
+    if systemd-analyze condition --unit "$1" 2>&1 | grep -qE '^(Conditions|Asserts) failed'; then
+        refuse "a condition of $1 no longer holds; see: systemd-analyze condition --unit $1"
+    fi
 }
 
 # stop_etcd UNIT. Units that require etcd, such as Patroni's, keep running.

@@ -38,10 +38,19 @@ record AdoptedRemedies(ClusterFacts facts) {
             return Optional.of(Remedy.NONE);
         }
         if (seen.member().name().isEmpty()) {
-            return Optional.of(
+            Remedy removal =
                     removeAfter(
                             "unless %s is joining right now, make sure that etcd is stopped there",
-                            seen));
+                            seen);
+            // A restored voter has no name until it starts, although it has all the data.
+            Optional<HostSpec> host = hostOf(seen);
+            if (host.isPresent() && !seen.member().learner()) {
+                return Optional.of(
+                        command(Subcommand.MEMBER_LOGS, host.get().name())
+                                .comment("shows why etcd has not started")
+                                .or(removal));
+            }
+            return Optional.of(removal);
         }
         if (hostOf(seen).isEmpty()) {
             return Optional.empty();
