@@ -49,7 +49,7 @@ final class OutageBench {
                                 "prod")
                         .await(Duration.ofMinutes(10))
                         .expect(0);
-        System.out.println(label + " (goal: the estimate is 0.5 to 2 times the outage)");
+        System.out.println(label + " (goal: the estimated start is 0.5 to 2 times the outage)");
         (restore.err() + restore.out())
                 .lines()
                 .filter(line ->
