@@ -129,9 +129,10 @@ public final class EtcdDiscovery {
         for (Installation installation : List.of(Installation.RKE2, Installation.K3S)) {
             try {
                 RancherServer server = new RancherDiscovery(files, root, installation).server();
-                Path data = RunningEtcd.below(root, server.directory().resolve("db")).toRealPath();
+                Path data = RunningEtcd.below(root, server.directory().resolve("db"));
                 for (Path path : paths) {
-                    if (path.toRealPath().startsWith(data)) {
+                    // etcd's own directory may be a link to another disk.
+                    if (isInside(path, data) || isInside(path, data.resolve("etcd"))) {
                         return Optional.of(server);
                     }
                 }
@@ -326,5 +327,9 @@ public final class EtcdDiscovery {
             case DEBIAN -> "Debian package";
             case K3S, SYSTEMD, STATEFULSET, OTHER -> installation.label();
         };
+    }
+
+    private static boolean isInside(Path path, Path directory) throws IOException {
+        return Files.exists(directory) && path.toRealPath().startsWith(directory.toRealPath());
     }
 }
