@@ -130,7 +130,11 @@ class StatelessDaemonIT {
 
             writeSpec(etcd, drills.formatted(daily(Duration.ofHours(-2))));
             var second = quorate.start(daemon());
-            await("the drill", this::runs, runs -> runs.contains("drill"));
+            // A deferred attempt is listed as a run too, and leaves nothing in the store.
+            await(
+                    "a drill that has passed",
+                    this::schedules,
+                    jobs -> jobs.toString().contains("passed: revision"));
             assertThat(runs()).containsExactly("drill");
             lose(second);
 
