@@ -163,7 +163,8 @@ class ExternalStatusIT {
 
                 assertThat(split.out())
                         .contains(first.clientUrl() + " serves a separate cluster", "2/2 healthy");
-                assertThat(split.err()).contains("mv /etc/kubernetes/manifests/");
+                assertThat(split.err())
+                        .contains("cd /etc/kubernetes/manifests", "mv etcd.yaml .quorate-stopped/");
             } finally {
                 first.kill();
             }
