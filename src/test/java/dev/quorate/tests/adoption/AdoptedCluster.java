@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.manager.state.directory.ClaimState;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ExternalEtcd;
@@ -82,6 +84,7 @@ public final class AdoptedCluster {
                 spec,
                 Files.readString(spec)
                         .replace(etcd.member(1).clientUrl(), other.member(1).clientUrl()));
+        keepSettingsVersion(machine);
         for (var cluster : List.of(etcd, other)) {
             cluster.member(1).start();
             cluster.awaitReady();
@@ -231,5 +234,15 @@ public final class AdoptedCluster {
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(300))
                 .until(value, condition);
+    }
+
+    /// A real clone has an identical spec. The other port must not count as a newer one.
+    private static void keepSettingsVersion(Quorate machine) throws IOException {
+        ClaimState claims =
+                ManagerState.open(machine.stateRoot()).cluster("prod").orElseThrow().claims();
+        Path file = machine.stateRoot().resolve("clusters/prod").resolve(ClaimState.FILE);
+        String original = Files.readString(file);
+        String digest = claims.recorded().digest();
+        Files.writeString(file, original.replace(digest, claims.current().digest()));
     }
 }

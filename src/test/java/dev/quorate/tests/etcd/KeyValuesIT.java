@@ -3,11 +3,14 @@ package dev.quorate.tests.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.backup.snapshot.bolt.SnapshotException;
+import dev.quorate.backup.snapshot.mvcc.KeyValue;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.etcd.grpc.PrefixClient;
 import dev.quorate.manager.etcd.grpc.PrefixClient.Change;
+import dev.quorate.manager.etcd.grpc.RangeReader;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdProcesses;
@@ -23,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
@@ -66,7 +70,9 @@ class KeyValuesIT {
     @Test
     void readsAllKeysPageByPage(@TempDir Path directory) throws Exception {
         try (var cluster = EtcdProcesses.start(EtcdTestBinaries.of("3.6.16"), directory, 1);
-                var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE)) {
+                var keys = KeyValueClient.of(endpoints(cluster), cluster.tls(), DEADLINE);
+                var ranges =
+                        new RangeReader(endpoints(cluster).getFirst(), cluster.tls(), DEADLINE)) {
             for (int i = 0; i < 300; i++) {
                 keys.put("k/%03d".formatted(i), bytes("v" + i));
             }
@@ -77,20 +83,20 @@ class KeyValuesIT {
             keys.delete("k/000");
             var seen = new ArrayList<String>();
 
-            keys.forEach(
+            ranges.forEach(
                     new byte[0],
                     new byte[0],
                     revision,
-                    held -> seen.add(new String(held.key(), StandardCharsets.UTF_8)));
+                    (page, offset, length) -> seen.add(keyOf(page, offset, length)));
 
             assertThat(seen).hasSize(370).isSorted().startsWith("k/000").endsWith("large/69");
 
             seen.clear();
-            keys.forEach(
+            ranges.forEach(
                     bytes("k/001"),
                     bytes("k/003"),
                     revision,
-                    held -> seen.add(new String(held.key(), StandardCharsets.UTF_8)));
+                    (page, offset, length) -> seen.add(keyOf(page, offset, length)));
 
             assertThat(seen).containsExactly("k/001", "k/002");
         }
@@ -150,5 +156,15 @@ class KeyValuesIT {
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static String keyOf(byte[] page, int offset, int length) {
+        try {
+            return new String(
+                    KeyValue.decode(Arrays.copyOfRange(page, offset, offset + length)).key(),
+                    StandardCharsets.UTF_8);
+        } catch (SnapshotException invalid) {
+            throw new AssertionError(invalid);
+        }
     }
 }

@@ -3,10 +3,14 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.Etcdctl;
 
@@ -15,8 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 /// Tests archiving with authentication enabled, where watches, HashKV and listing leases require a
 /// role.
@@ -57,6 +63,8 @@ class AuthenticatedIT {
                 assertThat(bench.grantedSeconds("again", 7)).isEqualTo(1800);
                 // Only the first member's database comes from the restore tool.
                 try (Cluster again = RestoreFixture.open(root.resolve("home"), "again")) {
+                    assertThat(again.observe(Duration.ofSeconds(5)).hosts())
+                            .allSatisfy(host -> assertThat(host.flagDrift()).isEmpty());
                     for (HostSpec host : again.managedSpec().hosts()) {
                         assertThat(
                                         Files.getAttribute(
@@ -70,6 +78,14 @@ class AuthenticatedIT {
                         assertThat(etcdctl.run(member, "", "lease", "list"))
                                 .contains("0000000000000007");
                         assertThat(etcdctl.run(member, "", "get", "leased")).contains("wanted");
+                        boolean last = host.equals(again.managedSpec().hosts().getLast());
+                        String log = Files.readString(Path.of(host.localDataDir() + ".log"));
+                        assertThat(log.contains("starting initial corruption check"))
+                                .isEqualTo(last);
+                        if (EtcdVersion.parse(version).minor() >= 6) {
+                            assertThat(metrics(host, Cluster.tls(again.pki())))
+                                    .containsPattern("name=.CompactHashCheck.*} 1");
+                        }
                     }
                 }
 
@@ -89,5 +105,24 @@ class AuthenticatedIT {
                 bench.manager.succeed(
                         "backup", "verify", "--level", "hashkv", "-c", "dev", "-o", "json");
         return verified.json().path("items").path(0).path("level").asString();
+    }
+
+    private static String metrics(HostSpec host, ClientCredentials tls) throws IOException {
+        var client = tls.client().orElseThrow();
+        Process curl =
+                new ProcessBuilder(
+                                "curl",
+                                "-sf",
+                                "--noproxy",
+                                "*",
+                                "--cacert",
+                                tls.caFile().orElseThrow().toString(),
+                                "--cert",
+                                client.certFile().toString(),
+                                "--key",
+                                client.keyFile().toString(),
+                                host.clientUrl() + "/metrics")
+                        .start();
+        return new String(curl.getInputStream().readAllBytes(), UTF_8);
     }
 }

@@ -342,11 +342,8 @@ class SurvivorIT {
     private void assertHasExactlyTheAcknowledgedWrites(ManagedCluster cluster) throws Exception {
         var present = new HashMap<String, Long>();
         try (var client = client(cluster, 0)) {
-            client.forEach(
-                    new byte[0],
-                    new byte[0],
-                    0,
-                    entry ->
+            client.firstKeysAt(0, Integer.MAX_VALUE)
+                    .forEach(entry ->
                             present.put(
                                     new String(entry.key(), StandardCharsets.UTF_8),
                                     entry.modRevision()));

@@ -20,7 +20,8 @@ public final class UnreadableValueException extends Exception {
     }
 
     UnreadableValueException(Kind kind, String reason) {
-        super(reason);
+        // A drill can meet millions of such values, and no caller shows the stack.
+        super(reason, null, /* enableSuppression= */ false, /* writableStackTrace= */ false);
         this.kind = kind;
     }
 

@@ -13,6 +13,8 @@ import java.util.stream.Collectors;
 /// (`server/embed/config.go`). Without them, a diverged member would appear healthy.
 final class CorruptionChecks {
     private static final String GATES = "feature-gates";
+    private static final String INITIAL_FLAG = "experimental-initial-corrupt-check";
+    private static final String INITIAL_GATE = "InitialCorruptCheck";
 
     private CorruptionChecks() {}
 
@@ -38,11 +40,17 @@ final class CorruptionChecks {
         return all;
     }
 
+    /// Returns whether the spec's flags leave the initial check to Quorate.
+    static boolean initialIsDefault(Map<String, String> flags) {
+        return !flags.containsKey(INITIAL_FLAG)
+                && !gates(flags.getOrDefault(GATES, "")).containsKey(INITIAL_GATE);
+    }
+
     /// Maps each check's flag to the feature gate that replaced it in 3.6. 3.7 supports only the
     /// gates, and 3.4 has no compaction hash check.
     private static Map<String, String> checks(EtcdVersion version) {
         var checks = new LinkedHashMap<String, String>();
-        checks.put("experimental-initial-corrupt-check", "InitialCorruptCheck");
+        checks.put(INITIAL_FLAG, INITIAL_GATE);
         if (version.minor() >= 5) {
             checks.put("experimental-compact-hash-check-enabled", "CompactHashCheck");
         }

@@ -9,7 +9,9 @@ import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostFacts.MemberProcess;
 import dev.quorate.manager.host.IdentityRecord;
+import dev.quorate.manager.host.InitialCheck;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.MemberSettings;
@@ -40,6 +42,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -246,6 +249,17 @@ public record StepExecutor(
         return new Applied(Map.of());
     }
 
+    /// Returns whether this is the first start of a restored member, and another has yet to start.
+    private static boolean precedesRestoredPeer(IdentityRecord member, ClusterView seen) {
+        return member.state() == IdentityRecord.State.PLACED
+                && seen.hosts().stream()
+                        .flatMap(host -> host.identity().stream())
+                        .filter(peer -> peer.incarnation().equals(member.incarnation()))
+                        .anyMatch(peer ->
+                                peer.stage() == DataOwner.Stage.PLACED
+                                        && !peer.member().equals(member.member()));
+    }
+
     private StepOutcome installData(
             InstallRestoredData step, ClusterView seen, LockCheck permission)
             throws IOException, InterruptedException {
@@ -298,17 +312,24 @@ public record StepExecutor(
                         step.mode() instanceof StartMode.Change(var changed)
                                 ? changed.etcd()
                                 : spec.etcd());
-        var order =
-                new LaunchSpec(
-                        binaries.version(),
-                        binaries.etcd(),
-                        binaries.digest(EtcdBinary.ETCD).hex(),
+        var flags =
+                new ArrayList<>(
                         MemberFlags.of(
                                 settings.applyTo(spec),
                                 host,
                                 step.member(),
                                 step.mode(),
-                                certificates.of(step.member())),
+                                certificates.of(step.member())));
+        if (precedesRestoredPeer(identity.get(), seen)
+                && CorruptionChecks.initialIsDefault(settings.etcd().flags())) {
+            flags.add(InitialCheck.skippedOnce(binaries.version()));
+        }
+        var order =
+                new LaunchSpec(
+                        binaries.version(),
+                        binaries.etcd(),
+                        binaries.digest(EtcdBinary.ETCD).hex(),
+                        flags,
                         identity.get());
         permission.check();
         try {

@@ -57,6 +57,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /// The members of a managed cluster, as the target of a replacement. The planner takes all steps
@@ -73,7 +74,7 @@ public final class ManagedDriver implements InPlaceDriver {
     private @Nullable StagedMembers prepared;
 
     private final Map<String, String> staged = new HashMap<>();
-    private final Map<String, Host.RestoreSite> sites = new HashMap<>();
+    private final Map<String, Host.RestoreSite> sites = new ConcurrentHashMap<>();
 
     /// The view behind the last report. A member without quorum makes every observation wait.
     private @Nullable ClusterView reported;
@@ -332,20 +333,23 @@ public final class ManagedDriver implements InPlaceDriver {
         return Prerequisite.readOnly(
                 "the disk space on the hosts",
                 () -> {
-                    for (Placement member : members) {
-                        OptionalLong free =
-                                lastView()
-                                        .host(member.host())
-                                        .orElseThrow()
-                                        .diagnostics()
-                                        .freeBytes();
-                        if (free.isPresent()) {
-                            requireSpace(
-                                    host(member),
-                                    free.getAsLong() + site(member).leftoverBytes(),
-                                    bytes);
-                        }
-                    }
+                    ClusterView view = lastView();
+                    context.fanOut()
+                            .forEach(
+                                    members,
+                                    member -> {
+                                        OptionalLong free =
+                                                view.host(member.host())
+                                                        .orElseThrow()
+                                                        .diagnostics()
+                                                        .freeBytes();
+                                        if (free.isPresent()) {
+                                            requireSpace(
+                                                    host(member),
+                                                    free.getAsLong() + site(member).leftoverBytes(),
+                                                    bytes);
+                                        }
+                                    });
                 });
     }
 

@@ -1,5 +1,7 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.manager.host.InitialCheck;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +20,14 @@ final class Drift {
     /// @param commandLine the program and its arguments
     /// @param expected the expected flags
     static List<String> between(List<String> commandLine, List<String> expected) {
-        var runs = flags(commandLine.subList(Math.min(1, commandLine.size()), commandLine.size()));
+        var runs =
+                flags(
+                        commandLine.stream()
+                                .skip(1)
+                                .filter(argument ->
+                                        expected.contains(argument)
+                                                || !InitialCheck.skips(argument))
+                                .toList());
         var should = flags(expected);
         var differences = new ArrayList<String>();
         should.forEach((name, value) -> {

@@ -66,7 +66,7 @@ public record HostView(
     ///   minutes
     /// @param token of the last manager that has changed or claimed the host
     /// @param returned the quarantine directories of members that have outlived an in-place restore
-    /// @param files the data files, at least while the member is stopped or starting
+    /// @param files the data files
     /// @param node present for a node of an adopted cluster
     public record Diagnostics(
             OptionalLong logEnd,

@@ -91,7 +91,7 @@ final class BootstrapPlanner {
             return context.waitFor(
                     "waiting for %s to form a cluster"
                             .formatted(Text.count(placements.size(), "member")),
-                    PlanContext.TIMEOUT,
+                    context.startTimeout(),
                     notAssembled());
         }
         for (var placement : placements) {
@@ -311,7 +311,8 @@ final class BootstrapPlanner {
         return new Refuse(
                 ErrorCode.TIMED_OUT,
                 "members are not healthy after %s: %s"
-                        .formatted(Text.duration(PlanContext.TIMEOUT), String.join(", ", silent)),
+                        .formatted(
+                                Text.duration(context.startTimeout()), String.join(", ", silent)),
                 Subcommand.MEMBER_LOGS
                         .on(context.spec().name())
                         .with(

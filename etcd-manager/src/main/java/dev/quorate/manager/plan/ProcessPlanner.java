@@ -57,7 +57,7 @@ record ProcessPlanner(PlanContext context) {
         }
         return context.waitFor(
                 "waiting for %s to become healthy".formatted(String.join(", ", waiting)),
-                PlanContext.TIMEOUT,
+                context.startTimeout(),
                 notServing(waiting));
     }
 
@@ -102,7 +102,7 @@ record ProcessPlanner(PlanContext context) {
         if (!unsettled.isEmpty()) {
             return context.waitFor(
                     "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
-                    PlanContext.TIMEOUT,
+                    context.startTimeout(),
                     notServing(unsettled));
         }
         return pending.isEmpty() ? done : stopMember(pending.getFirst(), true, reason);
@@ -270,7 +270,8 @@ record ProcessPlanner(PlanContext context) {
         return new Refuse(
                 ErrorCode.NOT_SERVING,
                 "members are not healthy after %s: %s"
-                        .formatted(Text.duration(PlanContext.TIMEOUT), String.join(", ", members)),
+                        .formatted(
+                                Text.duration(context.startTimeout()), String.join(", ", members)),
                 Subcommand.CLUSTER_STATUS.on(context.spec().name()));
     }
 

@@ -319,12 +319,12 @@ record ReconcilePlanner(PlanContext context) {
         var name = context.spec().name();
         return context.waitFor(
                 "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
-                PlanContext.TIMEOUT,
+                context.startTimeout(),
                 new Refuse(
                         ErrorCode.NOT_SERVING,
                         "members are not healthy after %s: %s"
                                 .formatted(
-                                        Text.duration(PlanContext.TIMEOUT),
+                                        Text.duration(context.startTimeout()),
                                         String.join(", ", unsettled)),
                         Subcommand.MEMBER_LOGS
                                 .on(name)

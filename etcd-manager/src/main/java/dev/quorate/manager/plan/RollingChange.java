@@ -62,11 +62,11 @@ record RollingChange(PlanContext context, String action) {
         return Optional.of(
                 context.waitFor(
                         "waiting for %s to become healthy".formatted(names),
-                        PlanContext.TIMEOUT,
+                        context.startTimeout(),
                         new Refuse(
                                 ErrorCode.NOT_SERVING,
                                 "members are not healthy after %s: %s"
-                                        .formatted(Text.duration(PlanContext.TIMEOUT), names),
+                                        .formatted(Text.duration(context.startTimeout()), names),
                                 status)));
     }
 

@@ -9,6 +9,7 @@
 # the directory therefore decides: it permits one start with an empty directory, and that permit is
 # durably marked as used before etcd runs.
 #
+# An ARGUMENT --first-start=FLAG becomes FLAG for the first start on restored data, and is otherwise dropped.
 # SWITCH_USER may have the words that run the binary as another user.
 # OOM_SCORE_ADJ may have the member's OOM score, which would otherwise be that of the caller.
 #
@@ -123,6 +124,14 @@ case $state in
             refuse 78 HOST_NOT_WRITABLE "cannot write $record"
         ;;
 esac
+
+for argument; do
+    shift
+    case $argument in
+        --first-start=*) [ "$state" != PLACED ] || set -- "$@" "${argument#*=}" ;;
+        *) set -- "$@" "$argument" ;;
+    esac
+done
 
 printf 'quorate start guard: starting %s\n' "$member" >&2
 [ -z "${OOM_SCORE_ADJ-}" ] || printf '%s\n' "$OOM_SCORE_ADJ" 2>/dev/null >/proc/self/oom_score_adj

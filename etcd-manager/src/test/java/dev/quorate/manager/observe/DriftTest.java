@@ -52,4 +52,17 @@ class DriftTest {
                                 EXPECTED))
                 .containsExactly("--pre-vote=true is not in the spec");
     }
+
+    @Test
+    void ignoresTheSkippedCheckOfARestoredMember() {
+        String on = "--experimental-initial-corrupt-check=true";
+        String off = "--experimental-initial-corrupt-check=false";
+
+        assertThat(Drift.between(List.of("etcd", on, off), List.of(on))).isEmpty();
+        assertThat(Drift.between(List.of("etcd", on, "--first-start=" + off), List.of(on)))
+                .isEmpty();
+        assertThat(Drift.between(List.of("etcd", off), List.of(off))).isEmpty();
+        assertThat(Drift.between(List.of("etcd", off), List.of(on)))
+                .containsExactly(on + " is missing");
+    }
 }

@@ -5,6 +5,7 @@ import static dev.quorate.manager.plan.model.Decisions.steps;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.DataOwner.Stage;
@@ -31,11 +32,13 @@ import dev.quorate.manager.plan.preview.StepSimulator;
 
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Tests the bootstrap of new and restored clusters.
 class BootstrapPlannerTest {
@@ -275,6 +278,51 @@ class BootstrapPlannerTest {
                             assertThat(refuse.remedy().text())
                                     .contains("quorate member logs c-3 -c c");
                         });
+    }
+
+    @Test
+    void allowsAMinuteMoreForEachGibibyteThatAMemberLoads() {
+        ClusterView small = Shape.of(Condition.HEALTHY, Condition.HEALTHY, Condition.BEHIND).view();
+        var files = new DataFiles(Map.of("snap/db", new DataFiles.Version(8L << 30, "1")));
+        var large =
+                new HostView.Diagnostics(
+                        OptionalLong.empty(),
+                        "",
+                        List.of(),
+                        OptionalLong.empty(),
+                        false,
+                        0,
+                        Optional.empty(),
+                        List.of(),
+                        files,
+                        Optional.empty());
+        List<HostView> hosts =
+                small.hosts().stream()
+                        .map(host ->
+                                new HostView(
+                                        host.spec(),
+                                        true,
+                                        host.identity(),
+                                        host.runningSince(),
+                                        host.data(),
+                                        host.exitCause(),
+                                        host.probe(),
+                                        large))
+                        .toList();
+        var view = new ClusterView(small.at(), small.membership(), hosts);
+        Instant deadline = Shape.NOW.plus(Duration.ofMinutes(9));
+
+        assertThat(
+                        new Planner()
+                                .decide(
+                                        SPEC.spec(3),
+                                        view,
+                                        asking(RESTORE),
+                                        deadline.minusSeconds(1)))
+                .isInstanceOf(Decision.Wait.class);
+        assertThat(new Planner().decide(SPEC.spec(3), view, asking(RESTORE), deadline))
+                .isInstanceOfSatisfying(
+                        Refuse.class, refuse -> assertThat(refuse.problem()).contains("after 9m"));
     }
 
     @Test

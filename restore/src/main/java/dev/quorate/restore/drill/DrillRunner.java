@@ -8,14 +8,13 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
-import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.etcd.grpc.RangeReader;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -29,7 +28,6 @@ import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.EtcdutlRestore;
-import dev.quorate.restore.keys.BackupKeys;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
@@ -179,6 +177,7 @@ public final class DrillRunner {
 
         private void serve(RebuiltSnapshot store, StagedInputs inputs)
                 throws IOException, InterruptedException {
+            Instant rebuiltAt = settings.clock().instant();
             var command = "dr drill -c " + manifest.cluster();
             try (var cluster = prepare();
                     var lock = cluster.lock(Role.OPERATION, command, settings.user())) {
@@ -207,8 +206,8 @@ public final class DrillRunner {
                                 Optional.of(staged),
                                 listeners.steps());
                 var started = settings.clock().instant();
-                install = report.installTime();
-                start = Duration.between(placed, started).minus(install);
+                install = Duration.between(rebuiltAt, placed).plus(report.installTime());
+                start = Duration.between(rebuiltAt, started).minus(install);
                 var verification =
                         new RestoreVerifier(manifest.clusterId(), store.rebuilt()).verify(cluster);
                 verify = Duration.between(started, settings.clock().instant());
@@ -248,10 +247,11 @@ public final class DrillRunner {
             var from = settings.clock().instant();
             listeners.transfer().started("comparing all keys", 0);
             try (var served =
-                    KeyValueClient.of(cluster.endpoints(), cluster.credentials(), READ_DEADLINE)) {
-                var kept = new BackupKeys(inputs.rebuild(), KeyScope.all());
+                    new RangeReader(
+                            cluster.endpoints().getLast(), cluster.credentials(), READ_DEADLINE)) {
+
                 var comparison =
-                        new KeyVerifier(kept, served, verification.revision())
+                        new KeyVerifier(inputs.rebuild(), served::forEach, verification.revision())
                                 .compare(key -> objects.add(key.key(), key.value()));
                 keys = comparison.keys();
                 problem =

@@ -388,13 +388,15 @@ public record Nodes(
 
     /// Returns the nodes on which etcd is running with its data.
     public List<String> running() throws IOException, InterruptedException {
-        var names = new ArrayList<String>();
-        for (var node : usable) {
-            if (node.shell().inUse()) {
-                names.add(node.name());
-            }
-        }
-        return names;
+        Set<EtcdNode> inUse = ConcurrentHashMap.newKeySet();
+        FanOut.onAll(
+                usable,
+                node -> {
+                    if (node.shell().inUse()) {
+                        inUse.add(node);
+                    }
+                });
+        return usable.stream().filter(inUse::contains).map(EtcdNode::name).toList();
     }
 
     /// Returns the stopped units that have their data, if a majority of the nodes have theirs. The

@@ -1,18 +1,15 @@
 package dev.quorate.restore.verify;
 
-import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.manager.etcd.grpc.RangeReader;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /// Compares every key that a member serves with the snapshot file that it was restored from.
@@ -27,9 +24,10 @@ public interface KeyComparison {
         return (cluster, member, rebuilt) -> {
             var tls = cluster.credentials();
             try (var file = SnapshotFile.open(rebuilt.file());
-                    var served = KeyValueClient.of(List.of(member), tls, deadline)) {
-                var kept = new BackupKeys(Rebuild.from(file), KeyScope.all());
-                return new KeyVerifier(kept, served, rebuilt.report().revision())
+                    var served = new RangeReader(member, tls, deadline)) {
+
+                return new KeyVerifier(
+                                Rebuild.from(file), served::forEach, rebuilt.report().revision())
                         .compare()
                         .problem();
             }

@@ -2,41 +2,42 @@ package dev.quorate.restore.verify;
 
 import dev.quorate.KeyText;
 import dev.quorate.ThreadFailure;
-import dev.quorate.backup.snapshot.mvcc.KeyValue;
+import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.KeyspaceDigest;
+import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.manager.etcd.EtcdException;
-import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
-import dev.quorate.restore.keys.BackupKey;
-import dev.quorate.restore.keys.BackupKeys;
+import dev.quorate.manager.etcd.grpc.RangeReader;
 
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.function.Consumer;
 
-/// Reads every key from a restored cluster and compares its value, revisions, version and lease
-/// with the backup.
+/// Reads every key from a restored member and compares its value, revisions, version and lease with
+/// the backup.
 ///
-/// The two sides are ordered differently, so it compares keyspace digests. Only on a mismatch does
-/// it check individual keys, to name a few.
+/// The two sides are ordered differently, so it computes the keyspace digests of both, at the same
+/// time. Only on a mismatch does it check individual keys, to name a few.
 ///
 /// A random sample of the backup's keys divides the key space into ranges of about one page, which
 /// keeps the time linear. The ranges are contiguous and unbounded at both ends, so they include any
 /// key that is not in the backup.
-public final class KeyVerifier {
+///
+/// @param revision the revision at which the member serves the restored data
+public record KeyVerifier(Rebuild backup, Served served, long revision) {
     private static final int NAMED_MAX = 5;
-
     private static final int READERS = 3;
 
     /// The mean size of a range. Each key counts with some overhead, which limits their number.
-    private static final int RANGE_BYTES = 512 << 10;
+    private static final int RANGE_BYTES = 1 << 20;
 
     private static final int KEY_OVERHEAD_BYTES = 512;
     private static final byte[] UNBOUNDED = {};
@@ -44,42 +45,11 @@ public final class KeyVerifier {
     /// As the end of a range, etcd reads this key as "no limit".
     private static final byte[] LOWEST = {0};
 
-    private final BackupKeys backupKeys;
-    private final Served served;
-    private final long revision;
-
-    /// The operations of [KeyValueClient] that are used on the restored cluster.
-    interface Served {
-        Optional<Entry> find(byte[] key) throws EtcdException, InterruptedException;
-
-        void forEach(byte[] first, byte[] end, long revision, Consumer<Entry> consumer)
+    /// Reads from the restored member; see [RangeReader#forEach].
+    @FunctionalInterface
+    public interface Served {
+        void forEach(byte[] first, byte[] end, long revision, RangeReader.Visitor visitor)
                 throws EtcdException, InterruptedException;
-    }
-
-    /// @param revision the revision at which the cluster serves the restored data
-    KeyVerifier(BackupKeys backupKeys, Served served, long revision) {
-        this.backupKeys = backupKeys;
-        this.served = served;
-        this.revision = revision;
-    }
-
-    public KeyVerifier(BackupKeys backupKeys, KeyValueClient served, long revision) {
-        this(
-                backupKeys,
-                new Served() {
-                    @Override
-                    public Optional<Entry> find(byte[] key)
-                            throws EtcdException, InterruptedException {
-                        return served.find(key);
-                    }
-
-                    @Override
-                    public void forEach(byte[] first, byte[] end, long at, Consumer<Entry> consumer)
-                            throws EtcdException, InterruptedException {
-                        served.forEach(first, end, at, consumer);
-                    }
-                },
-                revision);
     }
 
     /// The result of a comparison.
@@ -94,53 +64,21 @@ public final class KeyVerifier {
     }
 
     /// @param visitor also receives each key of the backup, which saves another pass over it
-    public Comparison compare(BackupKeys.Visitor visitor)
+    public Comparison compare(EntryVisitor visitor)
             throws IOException, InterruptedException, EtcdException {
         var wanted = new Sum();
-        var ends = new ArrayList<byte[]>();
-        var random = new SplittableRandom(revision);
-        backupKeys.forEach(key -> {
-            wanted.add(key);
-            visitor.visit(key);
-            if (random.nextInt(RANGE_BYTES)
-                            < KEY_OVERHEAD_BYTES + key.key().length + key.value().length
-                    && !Arrays.equals(key.key(), LOWEST)) {
-                ends.add(key.key());
-            }
-        });
-        ends.sort(Arrays::compareUnsigned);
-        ends.add(UNBOUNDED);
-        var found = read(ends);
-        return found.sameAs(wanted)
-                ? new Comparison(found.keys, Optional.empty(), "")
-                : new Comparison(
-                        found.keys,
-                        Optional.of(
-                                "keys differ (%d in the cluster, %d in the backup)"
-                                        .formatted(found.keys, wanted.keys)),
-                        differing());
-    }
-
-    /// Reads a few ranges at a time, so that etcd and this process do not wait for each other.
-    private Sum read(List<byte[]> ends) throws IOException, InterruptedException, EtcdException {
-        var readers = Executors.newFixedThreadPool(READERS);
+        var found = new Sum();
+        ExecutorService readers = Executors.newFixedThreadPool(READERS);
         try {
-            var ranges = new ArrayList<Future<Sum>>();
-            for (int i = 0; i < ends.size(); i++) {
-                var first = i == 0 ? UNBOUNDED : ends.get(i - 1);
-                var end = ends.get(i);
-                ranges.add(
-                        readers.submit(() -> {
-                            var sum = new Sum();
-                            served.forEach(first, end, revision, held -> sum.add(of(held)));
-                            return sum;
-                        }));
-            }
-            var found = new Sum();
-            for (var range : ranges) {
+            List<Future<Sum>> ranges = startReading(readers);
+            var terms = new KeyspaceDigest.Terms();
+            backup.forEachLive(entry -> {
+                wanted.add(terms.of(entry));
+                visitor.visit(entry);
+            });
+            for (Future<Sum> range : ranges) {
                 found.add(range.get());
             }
-            return found;
         } catch (ExecutionException failed) {
             if (failed.getCause() instanceof EtcdException unanswered) {
                 throw unanswered;
@@ -149,23 +87,60 @@ public final class KeyVerifier {
         } finally {
             readers.shutdownNow();
         }
+        if (found.sameAs(wanted)) {
+            return new Comparison(found.keys, Optional.empty(), "");
+        }
+        String problem =
+                "keys differ (%d in the cluster, %d in the backup)"
+                        .formatted(found.keys, wanted.keys);
+        return new Comparison(found.keys, Optional.of(problem), differing());
     }
 
-    private static BackupKey of(Entry held) {
-        return new BackupKey(
-                held.key(),
-                held.value(),
-                held.createRevision(),
-                held.modRevision(),
-                held.version(),
-                held.lease());
+    private List<Future<Sum>> startReading(ExecutorService readers)
+            throws IOException, InterruptedException {
+        var bounds = new ArrayList<byte[]>(sampleKeys());
+        bounds.addFirst(UNBOUNDED);
+        bounds.addLast(UNBOUNDED);
+        var ranges = new ArrayList<Future<Sum>>();
+        for (int i = 1; i < bounds.size(); i++) {
+            byte[] first = bounds.get(i - 1);
+            byte[] end = bounds.get(i);
+            ranges.add(readers.submit(() -> read(first, end)));
+        }
+        return ranges;
+    }
+
+    /// Samples the whole history, which needs no index. A deleted key only makes a range shorter.
+    private NavigableSet<byte[]> sampleKeys() throws IOException, InterruptedException {
+        var keys = new TreeSet<byte[]>(Arrays::compareUnsigned);
+        var random = new SplittableRandom(revision);
+        backup.forEachEntry(
+                0,
+                entry -> {
+                    long bytes = KEY_OVERHEAD_BYTES + entry.dataEnd() - entry.dataOffset();
+                    if (random.nextInt(RANGE_BYTES) < bytes) {
+                        keys.add(entry.key());
+                    }
+                });
+        return keys.tailSet(LOWEST, /* inclusive= */ false);
+    }
+
+    private Sum read(byte[] first, byte[] end) throws EtcdException, InterruptedException {
+        var sum = new Sum();
+        served.forEach(
+                first,
+                end,
+                revision,
+                (bytes, offset, length) -> sum.add(KeyspaceDigest.term(bytes, offset, length)));
+        return sum;
     }
 
     private String differing() throws IOException, InterruptedException {
         var names = new ArrayList<String>();
-        backupKeys.forEach(key -> {
-            if (names.size() < NAMED_MAX && !served(key)) {
-                names.add(KeyText.of(key.key()));
+        var terms = new KeyspaceDigest.Terms();
+        backup.forEachLive(entry -> {
+            if (names.size() < NAMED_MAX && !isServed(entry.key(), terms.of(entry))) {
+                names.add(KeyText.of(entry.key()));
             }
         });
         return names.isEmpty()
@@ -173,15 +148,10 @@ public final class KeyVerifier {
                 : String.join(", ", names);
     }
 
-    private boolean served(BackupKey key) throws InterruptedException {
+    private boolean isServed(byte[] key, long term) throws InterruptedException {
+        byte[] successor = Arrays.copyOf(key, key.length + 1);
         try {
-            return served.find(key.key())
-                    .filter(held -> Arrays.equals(held.value(), key.value()))
-                    .filter(held -> held.modRevision() == key.modRevision())
-                    .filter(held -> held.createRevision() == key.createRevision())
-                    .filter(held -> held.version() == key.version())
-                    .filter(held -> held.lease() == key.lease())
-                    .isPresent();
+            return read(key, successor).digest == term;
         } catch (EtcdException unanswered) {
             return false;
         }
@@ -192,17 +162,9 @@ public final class KeyVerifier {
         private long digest;
         private long keys;
 
-        void add(BackupKey key) {
+        void add(long term) {
             keys++;
-            digest +=
-                    KeyspaceDigest.term(
-                            new KeyValue(
-                                    key.key(),
-                                    key.createRevision(),
-                                    key.modRevision(),
-                                    key.version(),
-                                    key.value(),
-                                    key.lease()));
+            digest += term;
         }
 
         void add(Sum other) {

@@ -2,13 +2,18 @@ package dev.quorate.restore.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+
 import dev.quorate.KeyText;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.manager.etcd.grpc.KeyValueClient.Entry;
+import dev.quorate.manager.etcd.grpc.RangeReader;
 import dev.quorate.restore.keys.BackupKeys;
+
+import io.etcd.jetcd.api.KeyValue;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,10 +27,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 
 /// Tests that every difference between a restored cluster and the backup is detected.
 class KeyVerifierTest {
@@ -39,13 +42,9 @@ class KeyVerifierTest {
 
     /// @param ranges receives the number of keys in each range that is read
     private record Living(List<Entry> keys, List<Integer> ranges) implements KeyVerifier.Served {
-        @Override
-        public Optional<Entry> find(byte[] key) {
-            return keys.stream().filter(held -> Arrays.equals(held.key(), key)).findFirst();
-        }
 
         @Override
-        public void forEach(byte[] first, byte[] end, long revision, Consumer<Entry> consumer) {
+        public void forEach(byte[] first, byte[] end, long revision, RangeReader.Visitor visitor) {
             assertThat(revision).isEqualTo(REVISION);
             var range =
                     keys.stream()
@@ -54,7 +53,19 @@ class KeyVerifierTest {
                                     end.length == 0 || Arrays.compareUnsigned(held.key(), end) < 0)
                             .toList();
             ranges.add(range.size());
-            range.forEach(consumer);
+            for (Entry held : range) {
+                byte[] encoded =
+                        KeyValue.newBuilder()
+                                .setKey(ByteString.copyFrom(held.key()))
+                                .setValue(ByteString.copyFrom(held.value()))
+                                .setCreateRevision(held.createRevision())
+                                .setModRevision(held.modRevision())
+                                .setVersion(held.version())
+                                .setLease(held.lease())
+                                .build()
+                                .toByteArray();
+                visitor.visit(encoded, 0, encoded.length);
+            }
         }
     }
 
@@ -62,7 +73,7 @@ class KeyVerifierTest {
     void serveBackupKeysInAnotherOrder() throws Exception {
         var source = new SmallEtcd(new Random(1));
         for (int i = 0; i < 20; i++) {
-            source.write(Instant.EPOCH, "value " + i + "x".repeat(400_000));
+            source.write(Instant.EPOCH, "value " + i + "x".repeat(800_000));
         }
         base = SnapshotFile.open(Files.write(root.resolve("db"), source.snapshot()));
         kept = new BackupKeys(Rebuild.from(base), KeyScope.all());
@@ -83,7 +94,7 @@ class KeyVerifierTest {
     }
 
     private KeyVerifier.Comparison compare() throws Exception {
-        return new KeyVerifier(kept, new Living(served, ranges), REVISION).compare();
+        return new KeyVerifier(kept.keyspace(), new Living(served, ranges), REVISION).compare();
     }
 
     private static byte[] bytes(String text) {

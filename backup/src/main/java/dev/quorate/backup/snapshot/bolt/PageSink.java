@@ -1,6 +1,6 @@
 package dev.quorate.backup.snapshot.bolt;
 
-import static dev.quorate.backup.snapshot.bolt.PageLayout.FIRST_PAGE;
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -10,8 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 
-/// Writes pages sequentially through an off-heap buffer. The two meta pages are written last, into
-/// the space reserved for them.
+/// Writes pages sequentially through an off-heap buffer.
 final class PageSink implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 1024 * 1024;
@@ -23,7 +22,7 @@ final class PageSink implements AutoCloseable {
     private static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-    private final FileChannel channel;
+    private final @Nullable FileChannel channel;
     private final int pageBytes;
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment buffer = arena.allocate(BUFFER_BYTES);
@@ -31,7 +30,8 @@ final class PageSink implements AutoCloseable {
     private int filled;
     private long flushed;
 
-    PageSink(FileChannel channel, int pageBytes) throws IOException {
+    /// @param channel null to count the pages without writing them
+    PageSink(@Nullable FileChannel channel, int pageBytes) throws IOException {
         this.channel = channel;
         this.pageBytes = pageBytes;
     }
@@ -40,9 +40,8 @@ final class PageSink implements AutoCloseable {
         return pageBytes;
     }
 
-    /// Reserves space for the meta pages.
-    void start() throws IOException {
-        zeros(FIRST_PAGE * pageBytes);
+    boolean writes() {
+        return channel != null;
     }
 
     /// Starts a page, with as many overflow pages as it needs.
@@ -96,16 +95,18 @@ final class PageSink implements AutoCloseable {
         while (at < end) {
             reserve(1);
             long step = Math.min(BUFFER_BYTES - filled, end - at);
-            source.copy(at, buffer, filled, step);
+            if (writes()) {
+                source.copy(at, buffer, filled, step);
+            }
             filled += (int) step;
             at += step;
         }
     }
 
-    /// Flushes the buffer and writes a meta page at its position.
-    void meta(long page, byte[] bytes) throws IOException {
+    /// Flushes the buffer and writes both meta pages at the start of the file.
+    void meta(byte[] pages) throws IOException {
         flush();
-        write(ByteBuffer.wrap(bytes), page * pageBytes);
+        write(ByteBuffer.wrap(pages), 0);
     }
 
     @Override
@@ -136,6 +137,9 @@ final class PageSink implements AutoCloseable {
     }
 
     private void write(ByteBuffer source, long position) throws IOException {
+        if (channel == null) {
+            return;
+        }
         for (long at = position; source.hasRemaining(); ) {
             at += channel.write(source, at);
         }

@@ -71,7 +71,9 @@ public final class TreeWriter implements AutoCloseable {
             emitLarge(source, offset, keyLength, valueLength);
             return;
         }
-        source.copy(offset, data, dataLength, bytes);
+        if (sink.writes()) {
+            source.copy(offset, data, dataLength, bytes);
+        }
         keyLengths[count] = keyLength;
         valueLengths[count] = (int) valueLength;
         count++;

@@ -57,9 +57,9 @@ public final class KeyspaceDigest implements AutoCloseable {
         }
     }
 
-    /// Returns the term of a key that a client has read.
-    public static long term(KeyValue key) {
-        return FINGERPRINT.hashBytes(key.encode()).asLong();
+    /// Returns the term of an encoded `mvccpb.KeyValue` that a client has read.
+    public static long term(byte[] bytes, int offset, int length) {
+        return FINGERPRINT.hashBytes(bytes, offset, length).asLong();
     }
 
     /// Returns the digest without the staged changes.

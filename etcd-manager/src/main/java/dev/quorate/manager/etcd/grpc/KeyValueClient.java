@@ -49,11 +49,6 @@ public final class KeyValueClient implements AutoCloseable {
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final long PAGE_KEYS_MIN = 16;
-
-    private static final long PAGE_KEYS_MAX = 4096;
-    private static final long PAGE_BYTES = 1 << 20;
-
     /// The launcher sets a 256 MiB heap, and a response is held in memory more than once.
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
@@ -201,49 +196,6 @@ public final class KeyValueClient implements AutoCloseable {
         var unchanged = new Cmp(name, Cmp.Op.EQUAL, CmpTarget.modRevision(modRevision));
         var put = Op.put(name, ByteSequence.from(value), PutOption.DEFAULT);
         return await("put", () -> keys.txn().If(unchanged).Then(put).commit()).isSucceeded();
-    }
-
-    /// Passes the keys of a range to a consumer, in key order, holding one page in memory. A page
-    /// that is too large is requested again with a smaller limit.
-    ///
-    /// For each page, etcd counts all remaining keys of the range (`treeIndex.Revisions` in
-    /// `server/storage/mvcc/index.go`). Divide many keys into ranges of about one page.
-    ///
-    /// @param first the first key; empty for the lowest
-    /// @param end the key after the range; empty for no limit
-    /// @param revision must not be compacted
-    public void forEach(byte[] first, byte[] end, long revision, Consumer<Entry> consumer)
-            throws EtcdException, InterruptedException {
-        var from = first.length == 0 ? ZERO : ByteSequence.from(first);
-        var to = end.length == 0 ? ZERO : ByteSequence.from(end);
-        long limit = PAGE_KEYS_MAX;
-        while (true) {
-            var option = GetOption.builder().withRange(to).withRevision(revision).withLimit(limit);
-            var start = from;
-            GetResponse page;
-            try {
-                page = await("range read", () -> keys.get(start, option.build()));
-            } catch (EtcdException refused) {
-                if (limit == 1
-                        || Status.fromThrowable(refused).getCode()
-                                != Status.Code.RESOURCE_EXHAUSTED) {
-                    throw refused;
-                }
-                limit = Math.max(1, limit / PAGE_KEYS_MIN);
-                continue;
-            }
-            long bytes = 0;
-            for (var pair : page.getKvs()) {
-                var held = Entry.of(pair);
-                bytes += held.key().length + held.value().length;
-                consumer.accept(held);
-            }
-            if (!page.isMore()) {
-                return;
-            }
-            from = page.getKvs().getLast().getKey().concat(ZERO);
-            limit = bytes < PAGE_BYTES ? Math.min(2 * limit, PAGE_KEYS_MAX) : PAGE_KEYS_MIN;
-        }
     }
 
     /// The revision of a put, and the mod revision that the key had before, or 0 if it did not

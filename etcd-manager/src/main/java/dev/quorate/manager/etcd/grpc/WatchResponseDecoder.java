@@ -12,13 +12,11 @@ import dev.quorate.manager.etcd.proto.WatchGrpc;
 import dev.quorate.manager.etcd.proto.WatchRequest;
 import dev.quorate.manager.etcd.proto.WatchResponse;
 
-import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -191,24 +189,13 @@ record WatchResponseDecoder(
         @Override
         public WatchResponseDecoder parse(InputStream in) {
             try {
-                return decode(bytes(in));
+                return decode(RawResponse.read(in));
             } catch (IOException e) {
                 throw Status.INTERNAL
                         .withDescription("invalid watch response")
                         .withCause(e)
                         .asRuntimeException();
             }
-        }
-
-        private static byte[] bytes(InputStream in) throws IOException {
-            if (!(in instanceof KnownLength)) {
-                return in.readAllBytes();
-            }
-            var bytes = new byte[in.available()];
-            if (in.readNBytes(bytes, 0, bytes.length) < bytes.length) {
-                throw new EOFException("truncated watch response");
-            }
-            return bytes;
         }
     }
 }

@@ -106,7 +106,7 @@ public final class LocalHost implements Hosts {
                 Optional.empty(),
                 tokens.isPresent() ? tokens.get().read(host) : Optional.empty(),
                 data == HostFacts.Data.UNREADABLE ? List.of() : Quarantine.returned(paths),
-                isPastStartup(process) ? DataFiles.NONE : DataFiles.list(paths.member()));
+                DataFiles.list(paths.member()));
     }
 
     @Override

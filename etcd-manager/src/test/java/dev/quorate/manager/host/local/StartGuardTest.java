@@ -8,9 +8,11 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.GuardRefusal;
+import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.Host.LaunchSpec;
 import dev.quorate.manager.host.IdentityRecord;
 import dev.quorate.manager.host.IdentityRecord.State;
+import dev.quorate.manager.host.InitialCheck;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.AfterEach;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
@@ -112,6 +115,31 @@ class StartGuardTest {
         assertThat(member.isRunning()).isTrue();
         assertThat(member.local.inspect(member.host).identity().map(IdentityRecord::state))
                 .contains(state == State.PLACED ? State.STARTED : state);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PLACED, true", "STARTED, false", "JOINED, false"})
+    void skipsTheInitialCheckOnlyAtTheFirstStartOnRestoredData(State state, boolean skipped)
+            throws Exception {
+        member.local.writeRecord(member.host, FakeMember.identity(state));
+        member.writeData();
+        var usual = member.launchSpec(state);
+        var arguments = new ArrayList<>(usual.arguments());
+        arguments.add(InitialCheck.skippedOnce(usual.version()));
+
+        member.local.start(
+                member.host,
+                new Host.LaunchSpec(
+                        usual.version(),
+                        usual.binary(),
+                        usual.binarySha256(),
+                        arguments,
+                        usual.identity()));
+
+        assertThat(member.running().commandLine())
+                .filteredOn(argument -> argument.contains("InitialCorruptCheck"))
+                .isEqualTo(
+                        skipped ? List.of("--feature-gates=InitialCorruptCheck=false") : List.of());
     }
 
     @Test
