@@ -35,32 +35,47 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
                     FETCH, PhaseRate.guess(0.2, 100 * MEGABYTE),
                     REBUILD, PhaseRate.guess(0.5, 200 * MEGABYTE),
                     INSTALL, PhaseRate.guess(0.5, 250 * MEGABYTE),
-                    START, PhaseRate.guess(3, 250 * MEGABYTE),
+                    START, PhaseRate.guess(1.5, 250 * MEGABYTE),
                     VERIFY, PhaseRate.guess(0.5, 600 * MEGABYTE));
+
+    /// The ways in which a restore in place saves the old or the new state.
+    public enum BackupKind {
+        /// The cluster has no quorum.
+        NONE(0),
+        /// The last backup and the archive are only checked.
+        ARCHIVED(20),
+        /// The restored file is uploaded.
+        INSTALLED(70),
+        /// A snapshot is downloaded, checked and uploaded.
+        SNAPSHOT(220);
+
+        /// The duration relative to fetching and rebuilding, measured with `src/test/bench
+        /// recovery`.
+        private final int percent;
+
+        BackupKind(int percent) {
+            this.percent = percent;
+        }
+    }
 
     /// The expected duration of a restore.
     ///
     /// @param firstGuess whether default rates were used because no similar restore has been
     ///   measured
     public record Estimate(Phases phases, boolean firstGuess) {
-        /// Returns the expected time for the backups of a restore in place. Storing the restored
-        /// file is about as much work as building it, and a snapshot of the old state adds its
-        /// download.
-        ///
-        /// @param savesOldState whether the old members have quorum
-        public Duration backups(boolean savesOldState) {
-            Duration restored = phases.fetch().plus(phases.rebuild());
-            return savesOldState ? restored.multipliedBy(5).dividedBy(2) : restored;
+        /// Returns the expected time for one backup of a restore in place.
+        public Duration backup(BackupKind kind) {
+            return phases.fetch().plus(phases.rebuild()).multipliedBy(kind.percent).dividedBy(100);
         }
 
-        /// Adds a wait to the start phase.
-        public Estimate withWait(Duration wait) {
+        /// Adds waits that a new cluster does not have.
+        public Estimate withWaits(Duration install, Duration start) {
             return new Estimate(
                     new Phases(
                             phases.fetch(),
                             phases.rebuild(),
-                            phases.install(),
-                            phases.start().plus(wait),
+                            phases.install().plus(install),
+                            phases.start().plus(start),
                             phases.verify()),
                     firstGuess);
         }
@@ -121,7 +136,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
                         fetch.estimate(chain.storedBytes()),
                         rebuild.estimate(raw),
                         install.estimate(raw).multipliedBy(members),
-                        start.estimate(raw),
+                        start.estimate(raw).multipliedBy(startFactor(members)),
                         verify.estimate(raw)),
                 !known || !install.measured(raw) || !start.measured(raw) || !verify.measured(raw));
     }
@@ -134,10 +149,18 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
         learned.put(REBUILD, rate(REBUILD, "").learn(raw, took.rebuild()));
         if (members > 0) {
             learned.put(INSTALL, rate(INSTALL, "").learn(raw, took.install().dividedBy(members)));
-            learned.put(START, rate(START, "").learn(raw, took.start()));
+            learned.put(
+                    START,
+                    rate(START, "").learn(raw, took.start().dividedBy(startFactor(members))));
             learned.put(VERIFY, rate(VERIFY, "").learn(raw, took.verify()));
         }
         return new RestoreRates(FORMAT, learned);
+    }
+
+    /// Members load their data at the same time, but they are launched and compared in turn. Two
+    /// more members take about as long as the first.
+    private static int startFactor(int members) {
+        return (members + 1) / 2;
     }
 
     private PhaseRate rate(String phase, String store) {

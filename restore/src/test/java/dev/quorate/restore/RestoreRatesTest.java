@@ -44,6 +44,17 @@ class RestoreRatesTest {
         assertThat(after.phases()).isEqualTo(TOOK);
     }
 
+    @Test
+    void scalesADrillOfOneMemberToThree() throws Exception {
+        var rates = new RestoreRates(1, Map.of()).learn(route(), STORE, 1, TOOK);
+
+        Phases three = rates.estimate(route(), STORE, 3).phases();
+
+        assertThat(three.rebuild()).isEqualTo(TOOK.rebuild());
+        assertThat(three.install()).isEqualTo(Duration.ofMillis(2700));
+        assertThat(three.start()).isEqualTo(Duration.ofSeconds(4));
+    }
+
     /// A failing disk must not block a restore.
     @Test
     void ignoresUnreadableFile() throws Exception {

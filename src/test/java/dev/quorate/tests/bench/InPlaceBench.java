@@ -2,6 +2,7 @@ package dev.quorate.tests.bench;
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
@@ -13,6 +14,7 @@ import org.awaitility.Awaitility;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 
@@ -49,7 +51,12 @@ final class InPlaceBench {
             }
             quorate.succeed("backup", "now", "-c", "prod");
             if (arguments.length < 2) {
-                restore(cluster, identity, mebibytes);
+                String baseline = System.getenv("BENCH_BASELINE");
+                if (baseline != null) {
+                    restore(cluster, baseline, identity);
+                }
+                run(quorate, "dr drill -c prod --identity " + identity);
+                restore(cluster, Quorate.binDirectory().resolve("quorate").toString(), identity);
             }
             var fingerprint =
                     ClusterPki.open(cluster.directory().resolve("pki"))
@@ -86,23 +93,30 @@ final class InPlaceBench {
         }
     }
 
-    private static void restore(ManagedCluster cluster, Path identity, int mebibytes)
+    private static void restore(ManagedCluster cluster, String launcher, Path identity)
             throws Exception {
         try (var writer = RecordingWriter.to(cluster)) {
             var began = System.nanoTime();
-            run(
-                    cluster.quorate(),
-                    "restore run -c prod --latest --in-place --confirm prod --identity "
-                            + identity);
+            String command =
+                    "restore run -c prod --latest --in-place --confirm prod --identity " + identity;
+            CommandRun run =
+                    cluster.quorate()
+                            .start(List.of(launcher), command.split(" "))
+                            .await(DEADLINE)
+                            .expect(0);
             var took = System.nanoTime() - began;
             writer.awaitProgress();
             System.out.printf(
                     Locale.ROOT,
-                    "in-place restore of %d MiB: %.1fs in total, longest write gap %.1fs (goal"
+                    "in-place restore with %s: %.1fs in total, longest write gap %.1fs (goal"
                             + " 60s)%n",
-                    mebibytes,
+                    launcher,
                     took / 1e9,
                     writer.longestGap().toMillis() / 1e3);
+            (run.err() + run.out())
+                    .lines()
+                    .filter(line -> line.matches("(Estimate|Time|Restored) .*"))
+                    .forEach(System.out::println);
         }
     }
 

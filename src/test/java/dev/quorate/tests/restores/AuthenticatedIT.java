@@ -3,8 +3,7 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.quorate.certs.Tls;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
@@ -19,10 +18,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 
 /// Tests archiving with authentication enabled, where watches, HashKV and listing leases require a
 /// role.
@@ -107,22 +110,14 @@ class AuthenticatedIT {
         return verified.json().path("items").path(0).path("level").asString();
     }
 
-    private static String metrics(HostSpec host, ClientCredentials tls) throws IOException {
+    private static String metrics(HostSpec host, ClientCredentials tls) throws Exception {
         var client = tls.client().orElseThrow();
-        Process curl =
-                new ProcessBuilder(
-                                "curl",
-                                "-sf",
-                                "--noproxy",
-                                "*",
-                                "--cacert",
-                                tls.caFile().orElseThrow().toString(),
-                                "--cert",
-                                client.certFile().toString(),
-                                "--key",
-                                client.keyFile().toString(),
-                                host.clientUrl() + "/metrics")
-                        .start();
-        return new String(curl.getInputStream().readAllBytes(), UTF_8);
+        Path ca = tls.caFile().orElseThrow();
+        String identity = Files.readString(client.certFile()) + Files.readString(client.keyFile());
+        var context = Tls.context(ca, Optional.of(Files.readString(ca)), Optional.of(identity));
+        try (var http = HttpClient.newBuilder().sslContext(context).build()) {
+            var request = HttpRequest.newBuilder(URI.create(host.clientUrl() + "/metrics")).build();
+            return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        }
     }
 }

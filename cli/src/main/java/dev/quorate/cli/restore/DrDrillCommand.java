@@ -113,6 +113,7 @@ public final class DrDrillCommand extends BaseCommand {
                                     point.chain().base().id(),
                                     Text.count(members, "member"),
                                     plan.version()));
+            Duration planning = services().commandTime();
             var drill = service.run(plan, members, timeout, caller(), terminal);
             terminal.print(
                     DrillResult.of(drill),
@@ -129,6 +130,8 @@ public final class DrDrillCommand extends BaseCommand {
                 return Failure.MISMATCH.exitCode();
             }
             int code = checkInPlace(scope, plan.restore());
+            terminal.note(
+                    DrillView.totalTime(DrillResult.of(drill), planning, services().commandTime()));
             return unreadable ? ExitCode.WARNINGS : code;
         }
     }

@@ -104,6 +104,20 @@ final class DrillView {
         return lines;
     }
 
+    /// Accounts for the whole command, of which the recovery time is only a part.
+    static String totalTime(DrillResult drill, Duration planning, Duration total) {
+        Duration recovery = drill.seconds().phases().total();
+        Duration comparison = drill.seconds().compare();
+        Duration rest = total.minus(planning).minus(recovery).minus(comparison);
+        return "Total time: %s (plan %s, recovery %s, key comparison %s, cleanup and preflight %s)"
+                .formatted(
+                        Text.duration(total),
+                        Text.duration(planning),
+                        Text.duration(recovery),
+                        Text.duration(comparison),
+                        Text.duration(rest.isNegative() ? Duration.ZERO : rest));
+    }
+
     private static String recoveryTime(DrillResult drill) {
         return (drill.passed() ? "Recovery time: " : "Elapsed time: ")
                 + drill.seconds().phases().text(true);

@@ -66,6 +66,10 @@ public final class ManagedDriver implements InPlaceDriver {
     private static final Logger LOG = LoggerFactory.getLogger(ManagedDriver.class);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
+    /// A member without open watches closes its client listener and its peer listener in a second
+    /// each.
+    private static final Duration STOP_TIME = Duration.ofSeconds(2);
+
     private final ClusterContext context;
     private final ManagedSpec spec;
     private final Options options;
@@ -309,6 +313,15 @@ public final class ManagedDriver implements InPlaceDriver {
                 request.incarnation(),
                 request.placements(),
                 context.record().inPlace().flatMap(ClusterRecord.InPlace::unfenced));
+    }
+
+    /// The planner stops the old members in turn.
+    @Override
+    public Duration restartWait() {
+        if (reported == null) {
+            return Duration.ZERO;
+        }
+        return STOP_TIME.multipliedBy(reported.hosts().stream().filter(HostView::running).count());
     }
 
     @Override

@@ -5,13 +5,17 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.snapshot.SnapshotFileService;
+import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.restore.RelatedClusters;
+import dev.quorate.restore.RestoreRates.BackupKind;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.function.Function;
@@ -21,6 +25,9 @@ public record SourcePlanner(
         Repositories repositories,
         SnapshotFileService snapshotFiles,
         Function<BackupScope, RestoreService> restores) {
+
+    /// An observation of members without a leader ends when its probe and the retry have timed out.
+    private static final Duration LEADERLESS_OBSERVATION = Duration.ofSeconds(7);
 
     /// @param seen the highest revision that the members are known to have reached
     /// @param resources receives what must stay open until the plan has been applied
@@ -54,12 +61,27 @@ public record SourcePlanner(
                         name,
                         layout.request().placements().size(),
                         highest,
-                        cluster.driver().restartWait(),
+                        overhead(cluster, view),
                         view);
         return service.plan(
                 new RestoreRequest(
                         target, destination, Optional.of(cluster.version()), false, false),
                 options.timeouts().lock(),
                 cluster.progress());
+    }
+
+    private static RestoreRequest.Overhead overhead(InPlaceCluster cluster, ClusterView view)
+            throws IOException {
+        Cluster handle = cluster.handle();
+        Duration restart = cluster.driver().restartWait();
+        BackupKind after =
+                handle.can(Capability.GUARD_HISTORY) ? BackupKind.INSTALLED : BackupKind.SNAPSHOT;
+        if (!QuorumStarter.hasQuorum(view)) {
+            Duration check = view.answers().isEmpty() ? Duration.ZERO : LEADERLESS_OBSERVATION;
+            return new RestoreRequest.Overhead(check, restart, BackupKind.NONE, after);
+        }
+        BackupKind before =
+                ArchivedState.isLikely(handle, view) ? BackupKind.ARCHIVED : BackupKind.SNAPSHOT;
+        return new RestoreRequest.Overhead(Duration.ZERO, restart, before, after);
     }
 }

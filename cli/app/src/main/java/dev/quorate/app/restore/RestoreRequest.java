@@ -4,6 +4,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
+import dev.quorate.restore.RestoreRates.BackupKind;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.RevisionBump;
 
@@ -46,10 +47,9 @@ public record RestoreRequest(
     /// An existing cluster.
     ///
     /// @param highestRevision the highest revision that its clients may have seen
-    /// @param restartWait how long the members are expected to wait for etcd's timeouts
     /// @param view the observation from which the command plans
     public record InPlace(
-            String name, int members, long highestRevision, Duration restartWait, ClusterView view)
+            String name, int members, long highestRevision, Overhead overhead, ClusterView view)
             implements Destination {}
 
     RevisionBump bump(long highestRevision) {
@@ -81,4 +81,12 @@ public record RestoreRequest(
         }
         return caveats;
     }
+
+    /// The work of a restore in place that a new cluster does not need, for the estimate.
+    ///
+    /// @param check how long the check before the point of no return waits for the old members
+    /// @param restart how long the members take to stop, and wait for etcd's timeouts
+    /// @param before the backup of the old state
+    /// @param after the backup of the restored state
+    public record Overhead(Duration check, Duration restart, BackupKind before, BackupKind after) {}
 }

@@ -22,7 +22,6 @@ import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
@@ -303,10 +302,10 @@ public record RestoreService(
         var source = sources.spec();
         // Without a destination, the estimate is for a replacement of the same size.
         int members;
-        Duration wait = Duration.ZERO;
+
         if (request.destination() instanceof RestoreRequest.InPlace cluster) {
             members = cluster.members();
-            wait = cluster.restartWait();
+
         } else if (request.destination() instanceof Undecided) {
             members = source.flatMap(ClusterSpec::desiredMembers).orElse(0);
         } else {
@@ -314,13 +313,12 @@ public record RestoreService(
         }
         var estimate =
                 RestoreRates.read(scope.managerState().root())
-                        .estimate(plan.point().chain(), scope.address().toString(), members)
-                        .withWait(wait);
+                        .estimate(plan.point().chain(), scope.address().toString(), members);
         Duration backups = Duration.ZERO;
         if (request.destination() instanceof RestoreRequest.InPlace inPlace) {
-            backups =
-                    estimate.backups(
-                            inPlace.view().voters().stream().anyMatch(MemberView::healthy));
+            RestoreRequest.Overhead overhead = inPlace.overhead();
+            estimate = estimate.withWaits(overhead.check(), overhead.restart());
+            backups = estimate.backup(overhead.before()).plus(estimate.backup(overhead.after()));
         }
         var expected =
                 new RestorePreview.Estimate(

@@ -72,6 +72,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -365,5 +366,10 @@ public final class Services {
 
     public VerifyService verification(BackupScope scope) {
         return new VerifyService(clock(), scope);
+    }
+
+    /// Returns the time since the command began.
+    public Duration commandTime() {
+        return commandTime.elapsed();
     }
 }

@@ -123,7 +123,9 @@ class StartGuardTest {
             throws Exception {
         member.local.writeRecord(member.host, FakeMember.identity(state));
         member.writeData();
-        var usual = member.launchSpec(state);
+        var usual =
+                member.launchSpec(
+                        FakeMember.identity(state), "shift $(($# - 1)); " + FakeMember.SERVE);
         var arguments = new ArrayList<>(usual.arguments());
         arguments.add(InitialCheck.skippedOnce(usual.version()));
 
