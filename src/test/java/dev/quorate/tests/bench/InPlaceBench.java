@@ -49,14 +49,23 @@ final class InPlaceBench {
                     keys.put("fill/" + i, value);
                 }
             }
-            quorate.succeed("backup", "now", "-c", "prod");
+            String id =
+                    quorate.succeed("backup", "now", "-c", "prod", "-o", "json")
+                            .json()
+                            .path("id")
+                            .asString();
             if (arguments.length < 2) {
+                run(quorate, "dr drill -c prod --identity " + identity);
                 String baseline = System.getenv("BENCH_BASELINE");
                 if (baseline != null) {
-                    restore(cluster, baseline, identity);
+                    restore(cluster, baseline, id, identity);
                 }
-                run(quorate, "dr drill -c prod --identity " + identity);
-                restore(cluster, Quorate.binDirectory().resolve("quorate").toString(), identity);
+
+                restore(
+                        cluster,
+                        Quorate.binDirectory().resolve("quorate").toString(),
+                        id,
+                        identity);
             }
             var fingerprint =
                     ClusterPki.open(cluster.directory().resolve("pki"))
@@ -93,12 +102,14 @@ final class InPlaceBench {
         }
     }
 
-    private static void restore(ManagedCluster cluster, String launcher, Path identity)
+    private static void restore(
+            ManagedCluster cluster, String launcher, String backup, Path identity)
             throws Exception {
         try (var writer = RecordingWriter.to(cluster)) {
             var began = System.nanoTime();
             String command =
-                    "restore run -c prod --latest --in-place --confirm prod --identity " + identity;
+                    "restore run -c prod --to-snapshot %s --in-place --confirm prod --identity %s"
+                            .formatted(backup, identity);
             CommandRun run =
                     cluster.quorate()
                             .start(List.of(launcher), command.split(" "))

@@ -145,18 +145,20 @@ class KeyRestoreAndDrillIT {
                 .isEqualTo(3);
         var guess = estimate();
 
-        var drill =
-                fixture.quorate
-                        .succeed(
-                                "dr",
-                                "drill",
-                                "-c",
-                                ArchivedCluster.NAME,
-                                "--to-revision",
-                                Long.toString(before),
-                                "-o",
-                                "json")
-                        .json();
+        var run =
+                fixture.quorate.succeed(
+                        "dr",
+                        "drill",
+                        "-c",
+                        ArchivedCluster.NAME,
+                        "--to-revision",
+                        Long.toString(before),
+                        "-o",
+                        "json");
+        var drill = run.json();
+
+        assertThat(run.err())
+                .containsPattern("Total time: .*plan .*recovery .*key comparison .*cleanup");
 
         assertThat(drill.path("passed").asBoolean()).isTrue();
         assertThat(drill.path("keys").asLong()).isEqualTo(KEYS + 1);

@@ -127,7 +127,11 @@ class RecoveryProtectionIT {
         var old = backUp("dev");
         succeed("cluster destroy dev --confirm dev");
 
-        succeed("restore run -c dev --latest --as dev --identity FILE --yes -f " + file);
+        var restored =
+                succeed("restore run -c dev --latest --as dev --identity FILE --yes -f " + file);
+        assertThat(restored.err())
+                .containsPattern("Estimate .*, backup ")
+                .containsPattern("Time .*, backup ");
         var next = backUp("dev");
 
         var listed = succeed("backup list -c dev -o json").json();

@@ -2,6 +2,7 @@ package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.within;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
@@ -38,8 +39,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /// Restores many revisions of an archived cluster through the CLI, and compares each result key by
 /// key with the cluster's data at that revision.
@@ -174,7 +177,13 @@ class PointInTimeIT {
         assertThat(restored.path("revision").asLong()).isEqualTo(highest + BUMP);
         assertThat(restored.path("verification").path("served").path("compactRevision").asLong())
                 .isEqualTo(highest + BUMP);
-        assertThat(restored.path("seconds").path("rebuild").asDouble()).isPositive();
+        double[] phases =
+                Stream.of("plan", "fetch", "rebuild", "install", "start", "verify")
+                        .mapToDouble(phase -> restored.path("seconds").path(phase).asDouble())
+                        .toArray();
+        assertThat(phases).doesNotContain(0);
+        assertThat(Arrays.stream(phases).sum())
+                .isCloseTo(restored.path("seconds").path("total").asDouble(), within(0.001));
         for (var pair : expected.pairs()) {
             var lease = Long.parseLong(pair.substring(pair.lastIndexOf(' ') + 1));
             if (lease != 0) {

@@ -11,6 +11,8 @@ import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Site;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import tools.jackson.databind.JsonNode;
 
@@ -423,15 +425,17 @@ class RecoveryScenariosTest {
         });
     }
 
-    @Test
-    void phasesAddUpToTheWholeCommand() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"dr recover-quorum", "restore run --latest --in-place"})
+    void phasesAddUpToTheWholeCommand(String command) throws IOException {
         Story.play(story -> {
             story.backUp();
-            Site.HOSTS.stream().skip(1).forEach(host -> story.deployment.wipe(host, true));
+            if (command.startsWith("dr")) {
+                Site.HOSTS.stream().skip(1).forEach(host -> story.deployment.wipe(host, true));
+            }
             Instant began = story.deployment.site.now();
 
-            JsonNode seconds =
-                    story.run("dr recover-quorum -o json").expect(0).json().path("seconds");
+            JsonNode seconds = story.run(command + " -o json").expect(0).json().path("seconds");
 
             double whole = Duration.between(began, story.deployment.site.now()).toMillis() / 1000.0;
             double sum =
@@ -444,5 +448,32 @@ class RecoveryScenariosTest {
             assertThat(seconds.path("plan").asDouble()).isPositive();
             assertThat(seconds.path("backup").asDouble()).isPositive();
         });
+    }
+
+    @Test
+    void estimatesASnapshotOfTheOldStateOnlyIfTheBackupsLackIt() throws IOException {
+        Story.play(story -> {
+            story.deployment.application.close();
+            story.backUp();
+            double saved =
+                    estimate(story, "restore run --latest --in-place").path("backup").asDouble();
+            story.deployment.application.writeWherePossible();
+            story.deployment.pass(3);
+            double unsaved =
+                    estimate(story, "restore run --latest --in-place").path("backup").asDouble();
+            Site.HOSTS.stream().skip(1).forEach(host -> story.deployment.wipe(host, true));
+            JsonNode recovery = estimate(story, "dr recover-quorum");
+
+            assertThat(unsaved).isGreaterThan(3 * saved);
+            assertThat(recovery.path("backup").asDouble()).isStrictlyBetween(0.0, saved);
+            assertThat(recovery.path("install").asDouble())
+                    .as("with the check of the survivor")
+                    .isGreaterThan(7);
+        });
+    }
+
+    private static JsonNode estimate(Story story, String command)
+            throws IOException, InterruptedException {
+        return story.run(command + " --dry-run -o json").expect(0).json().path("estimate");
     }
 }

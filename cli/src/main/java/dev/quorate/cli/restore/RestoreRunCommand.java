@@ -86,9 +86,12 @@ public final class RestoreRunCommand extends TargetCommand {
             boolean continuesRepository =
                     result.cluster().equals(Optional.of(restored.base().cluster()));
             if (continuesRepository) {
+                Duration before = services().commandTime();
                 backUp(result.cluster().get(), terminal);
+                result = result.withBackup(services().commandTime().minus(before));
             }
-            terminal.print(result, output.format, _ -> print(terminal, result, restored.version()));
+            terminal.print(
+                    result, output.format, done -> print(terminal, done, restored.version()));
             return ExitCode.DONE;
         }
     }

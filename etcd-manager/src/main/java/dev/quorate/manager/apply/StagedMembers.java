@@ -1,5 +1,8 @@
 package dev.quorate.manager.apply;
 
+import dev.quorate.Subcommand;
+import dev.quorate.io.DiskReserve;
+import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent.Placement;
@@ -44,6 +47,9 @@ public final class StagedMembers implements RestoredData {
     /// Stages these members now.
     public void stage(List<Placement> members, List<Peer> peers, String incarnation)
             throws IOException, InterruptedException {
+        if (members.isEmpty()) {
+            return;
+        }
         var targets = new ArrayList<Target>();
         for (Placement member : members) {
             HostSpec host = host(member);
@@ -53,12 +59,35 @@ public final class StagedMembers implements RestoredData {
         for (int i = 0; i < members.size(); i++) {
             prepared.put(members.get(i).member(), directories.get(i));
         }
-        fanOut.forEach(
-                members,
-                member ->
-                        hosts.stageData(
-                                host(member),
-                                directories.get(members.indexOf(member)).resolve("member")));
+        long bytes = DataFiles.list(directories.getFirst().resolve("member")).bytes();
+        new Uploads(fanOut, this::requireSpace, bytes)
+                .run(
+                        members,
+                        member ->
+                                hosts.stageData(
+                                        host(member),
+                                        directories
+                                                .get(members.indexOf(member))
+                                                .resolve("member")));
+    }
+
+    /// The data of a local member is already on its disk.
+    private void requireSpace(String name, long bytes) throws IOException {
+        HostSpec host = spec.host(name).orElseThrow();
+        if (!host.local()) {
+            requireSpace(spec, host, hosts.inspect(host).freeBytes(), bytes);
+        }
+    }
+
+    /// Refuses unless the data of a member and the reserve fit into the free space of its host.
+    public static void requireSpace(ManagedSpec spec, HostSpec host, long freeBytes, long bytes) {
+        DiskReserve.requireOnHost(
+                "%s on host %s".formatted(host.dataDir(), host.name()),
+                freeBytes,
+                bytes,
+                Subcommand.MEMBER_QUARANTINE_LIST
+                        .on(spec.name())
+                        .comment("shows data that can be purged"));
     }
 
     /// Deletes the data that was uploaded for a member, unless a step has taken it.

@@ -2,8 +2,6 @@ package dev.quorate.manager.control;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
-import dev.quorate.Subcommand;
-import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.host.Host;
@@ -83,6 +81,9 @@ public final class ManagedDriver implements InPlaceDriver {
     /// The view behind the last report. A member without quorum makes every observation wait.
     private @Nullable ClusterView reported;
 
+    /// During a move, the view of the stored hosts that goes with [#reported].
+    private @Nullable ClusterView beforeMove;
+
     /// The command that uses the target.
     ///
     /// @param command the command line after `quorate`
@@ -149,19 +150,36 @@ public final class ManagedDriver implements InPlaceDriver {
         boolean sameHosts = seen.hosts().stream().map(HostView::spec).toList().equals(spec.hosts());
         if (sameHosts) {
             reported = seen;
-        } else if (reported == null || !reported.at().isAfter(seen.at())) {
+        } else if (reported == null || !seen.equals(beforeMove)) {
             reported = observe();
+            beforeMove = seen;
         }
         return reported;
     }
 
+    @Override
+    public ClusterView observeLast(DataReplacement.Observation observation)
+            throws IOException, InterruptedException {
+        if (beforeMove == null) {
+            return observation.take();
+        }
+        reported = observe();
+        beforeMove = observation.take();
+        return beforeMove;
+    }
+
     private static DataReport report(
             ClusterContext context, ClusterView view, Map<String, String> staged)
-            throws IOException {
+            throws IOException, InterruptedException {
+        var listings = new ConcurrentHashMap<String, List<QuarantinedData>>();
+        context.fanOut()
+                .forEach(
+                        view.hosts(),
+                        host -> listings.put(host.name(), quarantined(context, host)));
         var owner = context.owner();
         var quarantined = new ArrayList<Copy>();
         for (var host : view.hosts()) {
-            for (var data : quarantined(context, host)) {
+            for (var data : listings.getOrDefault(host.name(), List.of())) {
                 // A member that was removed earlier may have diverged, as after a split brain.
                 if (data.reason().startsWith(PlanStep.QuarantineData.BEFORE_RESTORE)
                         && data.record() instanceof MemberRecord.Present(var record)
@@ -357,7 +375,8 @@ public final class ManagedDriver implements InPlaceDriver {
                                                         .diagnostics()
                                                         .freeBytes();
                                         if (free.isPresent()) {
-                                            requireSpace(
+                                            StagedMembers.requireSpace(
+                                                    spec,
                                                     host(member),
                                                     free.getAsLong() + site(member).leftoverBytes(),
                                                     bytes);
@@ -384,16 +403,6 @@ public final class ManagedDriver implements InPlaceDriver {
         return site;
     }
 
-    private void requireSpace(HostSpec host, long freeBytes, long bytes) {
-        DiskReserve.requireOnHost(
-                "%s on host %s".formatted(host.dataDir(), host.name()),
-                freeBytes,
-                bytes,
-                Subcommand.MEMBER_QUARANTINE_LIST
-                        .on(spec.name())
-                        .comment("shows data that can be purged"));
-    }
-
     private void stage(Intent.Restore request, ReplacementSnapshot source, HeldLock lock)
             throws IOException, InterruptedException {
         var peers =
@@ -407,7 +416,8 @@ public final class ManagedDriver implements InPlaceDriver {
             HostSpec host = host(member);
             lock.check();
             hosts.discardStaged(host);
-            requireSpace(host, hosts.inspect(host).freeBytes(), source.memberBytes());
+            StagedMembers.requireSpace(
+                    spec, host, hosts.inspect(host).freeBytes(), source.memberBytes());
         }
         if (prepared == null) {
             prepared = context.staging(source, spec, lock);

@@ -154,7 +154,7 @@ public record DataReplacement(
             }
             driver.apply(Phase.STAGE, request, source, lock);
             // Staging can take minutes, so the plan is checked against one fresh observation.
-            ClusterView seen = observation.take();
+            ClusterView seen = driver.observeLast(observation);
             var layout = driver.plan(request.incarnation(), source.binaries().version(), seen);
             if (!layout.request().equals(request)
                     || !order.layout().unreachable().containsAll(layout.unreachable())) {

@@ -39,6 +39,13 @@ public interface InPlaceDriver extends AutoCloseable {
     /// @param seen an observation at the stored addresses, under the current record
     DataReport report(ClusterView seen) throws IOException, InterruptedException;
 
+    /// Takes the observation before the point of no return. Any inspection that can wait for a
+    /// timeout must come first, because quorum can return at any time.
+    default ClusterView observeLast(DataReplacement.Observation observation)
+            throws IOException, InterruptedException {
+        return observation.take();
+    }
+
     /// Returns the etcd version that the members last ran.
     EtcdVersion version() throws IOException, InterruptedException;
 

@@ -24,6 +24,19 @@ class CorruptionChecksTest {
     }
 
     @Test
+    void neverSkipsAnInitialCheckThatTheSpecSets() {
+        assertThat(CorruptionChecks.initialIsDefault(Map.of(INITIAL, "true"))).isFalse();
+        assertThat(
+                        CorruptionChecks.initialIsDefault(
+                                Map.of("feature-gates", "InitialCorruptCheck=true")))
+                .isFalse();
+        assertThat(
+                        CorruptionChecks.initialIsDefault(
+                                Map.of("feature-gates", "CompactHashCheck=false")))
+                .isTrue();
+    }
+
+    @Test
     void keepsOtherFlags() {
         assertThat(added("3.5.35", Map.of("snapshot-count", "10")))
                 .containsEntry("snapshot-count", "10")

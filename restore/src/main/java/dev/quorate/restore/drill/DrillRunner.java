@@ -15,6 +15,7 @@ import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.RangeReader;
+import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -248,7 +249,9 @@ public final class DrillRunner {
             listeners.transfer().started("comparing all keys", 0);
             try (var served =
                     new RangeReader(
-                            cluster.endpoints().getLast(), cluster.credentials(), READ_DEADLINE)) {
+                            Observer.endpoint(cluster.managedSpec().hosts().getLast()),
+                            cluster.credentials(),
+                            READ_DEADLINE)) {
 
                 var comparison =
                         new KeyVerifier(inputs.rebuild(), served::forEach, verification.revision())

@@ -11,6 +11,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.apply.Uploads;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.JournalSummary;
 import dev.quorate.manager.control.ManagedDriver;
@@ -144,12 +145,13 @@ public final class ExternalSteps {
         void upload(Placement member, Path directory) throws IOException, InterruptedException;
     }
 
-    /// Creates the data of the members on this machine, uploads all at once, and deletes it here.
+    /// Creates the data of the members on this machine, uploads it, and deletes it here.
     public void stage(
             ReplacementSnapshot source,
             List<Placement> members,
             List<Peer> peers,
             String token,
+            Uploads.SpaceCheck space,
             Uploader uploader)
             throws IOException, InterruptedException {
         // This name lets the next command delete the directory of a killed one.
@@ -162,12 +164,14 @@ public final class ExternalSteps {
                                             member.member(), work, /* uploaded= */ true))
                             .toList();
             List<Path> prepared = source.prepareAll(targets, peers, token);
-            FanOut.onAll(
-                    members,
-                    member ->
-                            uploader.upload(
-                                    member,
-                                    prepared.get(members.indexOf(member)).resolve("member")));
+            new Uploads(cluster.context().fanOut(), space, source.memberBytes())
+                    .run(
+                            members,
+                            member ->
+                                    uploader.upload(
+                                            member,
+                                            prepared.get(members.indexOf(member))
+                                                    .resolve("member")));
         } finally {
             DurableFiles.deleteTree(work);
         }

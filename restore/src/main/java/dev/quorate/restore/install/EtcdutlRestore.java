@@ -85,19 +85,16 @@ public record EtcdutlRestore(
                                     ? prepare(target.member(), peers, incarnation, target.near())
                                     : prepareLog(target, peers, incarnation);
                 });
-        FanOut.onAll(
-                targets.stream().skip(1).toList(),
-                target -> {
-                    Target first = targets.getFirst();
-                    boolean shared =
-                            first.uploaded()
-                                    && target.uploaded()
-                                    && first.near().equals(target.near());
-                    replaceDatabase(
-                            directories[0].resolve(DATABASE),
-                            directories[targets.indexOf(target)].resolve(DATABASE),
-                            shared);
-                });
+        // In turn, so that the check of the free space sees the earlier copies.
+        for (Target target : targets.stream().skip(1).toList()) {
+            Target first = targets.getFirst();
+            boolean shared =
+                    first.uploaded() && target.uploaded() && first.near().equals(target.near());
+            replaceDatabase(
+                    directories[0].resolve(DATABASE),
+                    directories[targets.indexOf(target)].resolve(DATABASE),
+                    shared);
+        }
         return List.of(directories);
     }
 

@@ -116,7 +116,7 @@ public final class NodeDriver implements InPlaceDriver {
     }
 
     @Override
-    public Layout plan(String incarnation, EtcdVersion version, ClusterView view)
+    public ClusterView observeLast(DataReplacement.Observation observation)
             throws IOException, InterruptedException {
         var again = Nodes.read(cluster, nodes.rebuild()).usable();
         if (!again.stream()
@@ -126,6 +126,12 @@ public final class NodeDriver implements InPlaceDriver {
             throw DataReplacement.changed(cluster.name());
         }
 
+        return observation.take();
+    }
+
+    @Override
+    public Layout plan(String incarnation, EtcdVersion version, ClusterView view)
+            throws IOException, InterruptedException {
         var omitted = nodes.requireMembers(view, options);
         steps.requireVersion(version, nodes.version());
         var notes = new ArrayList<String>();
@@ -294,6 +300,7 @@ public final class NodeDriver implements InPlaceDriver {
                 members,
                 peers,
                 token,
+                this::requireSpace,
                 (member, directory) ->
                         nodes.node(member.host()).shell().stage(request.incarnation(), directory));
     }

@@ -341,6 +341,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
                         members,
                         set.peers(),
                         set.token(),
+                        this::requireSpace,
                         (member, directory) ->
                                 jobs.stage(set.pod(member.host()), incarnation, directory));
             }

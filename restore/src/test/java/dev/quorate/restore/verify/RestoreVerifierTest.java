@@ -46,6 +46,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 class RestoreVerifierTest {
@@ -59,7 +61,9 @@ class RestoreVerifierTest {
     /// started at revision 40.
     ///
     /// @param hashes one per host
-    private record Moved(List<HostSpec> hosts, List<Integer> hashes) implements Etcd {
+    /// @param asked holds back every hash until all members have been asked
+    private record Moved(List<HostSpec> hosts, List<Integer> hashes, CountDownLatch asked)
+            implements Etcd {
         private static final long CLUSTER = 0xc2;
         private static final long TERM = 2;
         private static final long REVISION = 41;
@@ -117,7 +121,9 @@ class RestoreVerifierTest {
 
         @Override
         public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
-                throws EtcdException {
+                throws EtcdException, InterruptedException {
+            asked.countDown();
+            assertThat(asked.await(1, TimeUnit.MINUTES)).as("concurrent HashKV requests").isTrue();
             if (revision != 0 && revision != REVISION) {
                 throw new EtcdException(EtcdException.Kind.OUT_OF_RANGE, "compacted");
             }
@@ -223,7 +229,7 @@ class RestoreVerifierTest {
                                         Instant.EPOCH));
             }
             return new ClusterConnector(
-                            _ -> new Moved(hosts, hashes),
+                            _ -> new Moved(hosts, hashes, new CountDownLatch(hosts.size())),
                             _ -> prepared.hosts(),
                             FanOut.threads(1),
                             Clock.of(InstantSource.system()))

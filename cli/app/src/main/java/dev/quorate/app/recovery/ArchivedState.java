@@ -47,7 +47,9 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
     static boolean isLikely(Cluster cluster, ClusterView view) throws IOException {
         StoredClusterState state = cluster.state();
         Instant now = cluster.clock().instant();
-        if (ArchiverHeartbeat.read(state).filter(last -> last.running(now)).isPresent()) {
+        if (ArchiverHeartbeat.read(state)
+                .filter(last -> last.running(now) && last.problem().isEmpty())
+                .isPresent()) {
             return true;
         }
         long archived = ArchiveWatermark.read(state).map(ArchiveWatermark::revision).orElse(0L);

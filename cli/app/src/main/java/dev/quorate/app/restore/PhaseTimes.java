@@ -12,7 +12,8 @@ import java.util.ArrayList;
 ///
 /// @param plan from the start of the command until the plan was complete; zero for a drill
 /// @param start in place, this includes stopping the old members
-/// @param backup the backups before and after a restore in place
+/// @param backup the backups before and after a restore in place, or the first backup of a cluster
+///   that has the name of its source
 public record PhaseTimes(
         Duration plan,
         Duration fetch,
@@ -42,6 +43,10 @@ public record PhaseTimes(
 
     PhaseTimes withPlan(Duration planning) {
         return of(planning, new Phases(fetch, rebuild, install, start, verify), backup);
+    }
+
+    PhaseTimes withBackup(Duration backingUp) {
+        return of(plan, new Phases(fetch, rebuild, install, start, verify), backingUp);
     }
 
     /// Returns the total followed by the phases.

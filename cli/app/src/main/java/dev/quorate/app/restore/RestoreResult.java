@@ -6,6 +6,7 @@ import dev.quorate.restore.RestoreReport;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -100,5 +101,18 @@ public record RestoreResult(
                 Verification.of(snapshot, snapshot.sample().isPresent(), Optional.empty()),
                 RestoreContents.of(snapshot.contents()),
                 times);
+    }
+
+    /// Adds the time of the cluster's first backup.
+    public RestoreResult withBackup(Duration took) {
+        return new RestoreResult(
+                cluster,
+                file,
+                lineage,
+                revision,
+                members,
+                verification,
+                contents,
+                seconds.withBackup(took));
     }
 }

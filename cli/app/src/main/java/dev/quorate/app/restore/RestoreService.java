@@ -319,6 +319,9 @@ public record RestoreService(
             RestoreRequest.Overhead overhead = inPlace.overhead();
             estimate = estimate.withWaits(overhead.check(), overhead.restart());
             backups = estimate.backup(overhead.before()).plus(estimate.backup(overhead.after()));
+        } else if (request.destination() instanceof NewCluster cluster
+                && cluster.name().equals(plan.base().cluster())) {
+            backups = estimate.backup(RestoreRates.BackupKind.SNAPSHOT);
         }
         var expected =
                 new RestorePreview.Estimate(

@@ -66,7 +66,7 @@ public final class DataDiagnosis implements AutoCloseable {
 
     /// Lists and copies the files of the member on a host.
     public interface Source {
-        /// Returns [DataFiles#NONE] for a running member.
+        /// May return [DataFiles#NONE] for a running member.
         DataFiles files(HostSpec host) throws IOException, InterruptedException;
 
         /// @param target becomes the copy of `member`; only its parent exists
