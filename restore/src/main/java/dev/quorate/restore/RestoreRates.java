@@ -24,6 +24,7 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreRates.class);
     private static final int FORMAT = 1;
     private static final double MEGABYTE = 1e6;
+    private static final Duration BACKUP_FIXED = Duration.ofSeconds(1);
     private static final String FETCH = "fetch ";
     private static final String REBUILD = "rebuild";
     private static final String INSTALL = "install";
@@ -42,11 +43,10 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     public enum BackupKind {
         /// The cluster has no quorum.
         NONE(0),
-        /// The last backup and the archive are only checked.
-        ARCHIVED(20),
+
         /// The restored file is uploaded.
         INSTALLED(70),
-        /// A snapshot is downloaded, checked and uploaded.
+        /// A snapshot is downloaded, and then stored or compared with the archive.
         SNAPSHOT(220);
 
         /// The duration relative to fetching and rebuilding, measured with `src/test/bench
@@ -65,7 +65,14 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     public record Estimate(Phases phases, boolean firstGuess) {
         /// Returns the expected time for one backup of a restore in place.
         public Duration backup(BackupKind kind) {
-            return phases.fetch().plus(phases.rebuild()).multipliedBy(kind.percent).dividedBy(100);
+            if (kind == BackupKind.NONE) {
+                return Duration.ZERO;
+            }
+            return phases.fetch()
+                    .plus(phases.rebuild())
+                    .multipliedBy(kind.percent)
+                    .dividedBy(100)
+                    .plus(BACKUP_FIXED);
         }
 
         /// Adds waits that a new cluster does not have.

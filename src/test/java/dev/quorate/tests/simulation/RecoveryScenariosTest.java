@@ -451,24 +451,32 @@ class RecoveryScenariosTest {
     }
 
     @Test
-    void estimatesASnapshotOfTheOldStateOnlyIfTheBackupsLackIt() throws IOException {
+    void estimatesABackupOfTheOldStateOnlyWithQuorum() throws IOException {
         Story.play(story -> {
-            story.deployment.application.close();
-            story.backUp();
-            double saved =
-                    estimate(story, "restore run --latest --in-place").path("backup").asDouble();
-            story.deployment.application.writeWherePossible();
-            story.deployment.pass(3);
-            double unsaved =
-                    estimate(story, "restore run --latest --in-place").path("backup").asDouble();
+            JsonNode restore = estimate(story, "restore run --latest --in-place");
             Site.HOSTS.stream().skip(1).forEach(host -> story.deployment.wipe(host, true));
             JsonNode recovery = estimate(story, "dr recover-quorum");
 
-            assertThat(unsaved).isGreaterThan(3 * saved);
-            assertThat(recovery.path("backup").asDouble()).isStrictlyBetween(0.0, saved);
+            assertThat(recovery.path("backup").asDouble())
+                    .isStrictlyBetween(0.0, restore.path("backup").asDouble() / 2);
             assertThat(recovery.path("install").asDouble())
                     .as("with the check of the survivor")
                     .isGreaterThan(7);
+        });
+    }
+
+    @Test
+    void recoveryPlansFromTheObservationThatEndsTheWaitForAnElection() throws IOException {
+        Story.play(story -> {
+            story.deployment.serving().forEach(story.deployment.site::cutFromPeers);
+            story.deployment.pass(5);
+            List<MemberId> waits = story.deployment.probesWithoutQuorum;
+            waits.clear();
+
+            story.run("dr recover-quorum --from no-such-member").expect(2);
+
+            // The first observation and two within the ten seconds of an election each probe twice.
+            assertThat(waits).filteredOn(waits.getFirst()::equals).hasSize(6);
         });
     }
 

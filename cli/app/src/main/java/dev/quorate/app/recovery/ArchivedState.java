@@ -16,19 +16,16 @@ import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.log.segment.EncryptionHeader;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
-import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -42,21 +39,6 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
     private static final Duration ARCHIVE_WAIT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
-    /// Predicts from the state directory whether [#find] succeeds. Only estimates may rely on this.
-    static boolean isLikely(Cluster cluster, ClusterView view) throws IOException {
-        StoredClusterState state = cluster.state();
-        Instant now = cluster.clock().instant();
-        if (ArchiverHeartbeat.read(state)
-                .filter(last -> last.running(now) && last.problem().isEmpty())
-                .isPresent()) {
-            return true;
-        }
-        long archived = ArchiveWatermark.read(state).map(ArchiveWatermark::revision).orElse(0L);
-        long saved = LatestBackup.read(state).map(LatestBackup::revision).orElse(0L);
-        return cluster.can(Capability.GUARD_HISTORY)
-                && Math.max(archived, saved) == view.revision();
-    }
 
     /// Returns the newest backup of the lineage and the segments that lead from it to the current
     /// revision, if all are intact and have the current users, roles and recipients. No older

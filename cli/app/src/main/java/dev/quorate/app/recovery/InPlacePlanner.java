@@ -165,8 +165,9 @@ public final class InPlacePlanner implements Closeable {
     }
 
     /// Replaces the observation that plans are made from, after members were started or stopped.
-    void observeAgain() throws IOException, InterruptedException {
+    ClusterView observeAgain() throws IOException, InterruptedException {
         view = cluster.observe();
+        return view;
     }
 
     InPlaceCluster cluster() {

@@ -65,7 +65,6 @@ public final class QuorumRecovery {
             if (restored.isPresent()) {
                 return new QuorumRestored(restored.get());
             }
-            planner.observeAgain();
         }
         return new ReplacementNeeded(planner.planRecovery(from));
     }
@@ -81,7 +80,7 @@ public final class QuorumRecovery {
     }
 
     private void announceRestart() throws IOException, InterruptedException {
-        List<String> intact = starter.intactMembers();
+        List<String> intact = starter.intactMembers(cluster.view());
         if (!intact.isEmpty()) {
             cluster.progress()
                     .note(
@@ -93,6 +92,7 @@ public final class QuorumRecovery {
     /// Returns a result only if members were started, and the cluster has quorum again.
     private Optional<ChangeResult> startIntactMembers() throws IOException, InterruptedException {
         InPlacePlanner.Options options = cluster.options();
-        return starter.start(options.caller(), options.timeouts());
+        return starter.start(
+                cluster.view(), planner::observeAgain, options.caller(), options.timeouts());
     }
 }

@@ -6,6 +6,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Stopwatch;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeResult;
@@ -19,6 +20,7 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.replace.DataReplacement.Observation;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.systemd.SystemdNode;
@@ -73,12 +75,15 @@ public record QuorumStarter(
     }
 
     /// Returns the stopped members that can be started; none if the cluster has quorum.
-    public List<String> intactMembers() throws IOException, InterruptedException {
-        if (hasQuorum(cluster.observe(Cluster.PROBE_TIMEOUT))) {
+    List<String> intactMembers(ClusterView seen) throws IOException, InterruptedException {
+        if (hasQuorum(seen)) {
             return List.of();
         }
         if (nodes.isPresent()) {
             return nodes.get().restartable().stream().map(node -> node.member().name()).toList();
+        }
+        if (seen.hosts().stream().noneMatch(QuorumStarter::mayStart)) {
+            return List.of();
         }
         return this.members
                 .plan(cluster, MemberService.ProcessAction.START, List.of(), Optional.empty())
@@ -93,12 +98,16 @@ public record QuorumStarter(
     }
 
     /// Returns a result if starting members has restored quorum.
-    public Optional<ChangeResult> start(Caller caller, Timeouts timeouts)
+    ///
+    /// @param observation is taken at least once after the last start, so that its last view can be
+    ///   planned from
+    Optional<ChangeResult> start(
+            ClusterView seen, Observation observation, Caller caller, Timeouts timeouts)
             throws IOException, InterruptedException {
         if (nodes.isPresent()) {
-            return startUnits(caller, timeouts);
+            return startUnits(observation, caller, timeouts);
         }
-        var members = intactMembers();
+        var members = intactMembers(seen);
         var result = Optional.<ChangeResult>empty();
         if (!members.isEmpty()) {
             try {
@@ -116,15 +125,20 @@ public record QuorumStarter(
                 progress.warning(failed.problem());
             }
         }
-        return awaitElection() ? result : Optional.empty();
+        try (var _ =
+                progress.task(
+                        "Waiting up to %s for an election".formatted(Text.duration(ELECTION)))) {
+            return awaitElection(observation) ? result : Optional.empty();
+        }
     }
 
-    private Optional<ChangeResult> startUnits(Caller caller, Timeouts timeouts)
+    private Optional<ChangeResult> startUnits(
+            Observation observation, Caller caller, Timeouts timeouts)
             throws IOException, InterruptedException {
         try (var _ =
                 cluster.lock(Role.OPERATION, "dr recover-quorum", caller.user(), timeouts.lock())) {
             IncompleteLifecycle.requireNotRestoring(cluster.record());
-            var view = cluster.observe(Cluster.PROBE_TIMEOUT);
+            var view = observation.take();
             var steps = new ArrayList<ChangeResult.Step>();
             var begun = Stopwatch.start(cluster.clock());
             for (var node :
@@ -143,7 +157,7 @@ public record QuorumStarter(
                     && !deadline.expired()
                     && (!steps.isEmpty() || 2 * view.answers().size() > view.voters().size())) {
                 cluster.clock().pause(Duration.ofSeconds(1));
-                view = cluster.observe(Cluster.PROBE_TIMEOUT);
+                view = observation.take();
             }
             long known = InPlacePlanner.backedUpRevision(cluster);
             if (hasQuorum(view) && !steps.isEmpty() && view.revision() < known) {
@@ -167,10 +181,11 @@ public record QuorumStarter(
         }
     }
 
-    private boolean awaitElection() throws IOException, InterruptedException {
+    private boolean awaitElection(Observation observation)
+            throws IOException, InterruptedException {
         var deadline = Deadline.after(ELECTION, cluster.clock());
         while (true) {
-            var view = cluster.observe(Cluster.PROBE_TIMEOUT);
+            var view = observation.take();
 
             if (hasQuorum(view) || !majorityMayRun(view) || deadline.expired()) {
                 return hasQuorum(view);

@@ -5,7 +5,6 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.snapshot.SnapshotFileService;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.Capability;
@@ -70,18 +69,17 @@ public record SourcePlanner(
                 cluster.progress());
     }
 
-    private static RestoreRequest.Overhead overhead(InPlaceCluster cluster, ClusterView view)
-            throws IOException {
-        Cluster handle = cluster.handle();
+    private static RestoreRequest.Overhead overhead(InPlaceCluster cluster, ClusterView view) {
         Duration restart = cluster.driver().restartWait();
         BackupKind after =
-                handle.can(Capability.GUARD_HISTORY) ? BackupKind.INSTALLED : BackupKind.SNAPSHOT;
+                cluster.handle().can(Capability.GUARD_HISTORY)
+                        ? BackupKind.INSTALLED
+                        : BackupKind.SNAPSHOT;
         if (!QuorumStarter.hasQuorum(view)) {
             Duration check = view.answers().isEmpty() ? Duration.ZERO : LEADERLESS_OBSERVATION;
             return new RestoreRequest.Overhead(check, restart, BackupKind.NONE, after);
         }
-        BackupKind before =
-                ArchivedState.isLikely(handle, view) ? BackupKind.ARCHIVED : BackupKind.SNAPSHOT;
-        return new RestoreRequest.Overhead(Duration.ZERO, restart, before, after);
+
+        return new RestoreRequest.Overhead(Duration.ZERO, restart, BackupKind.SNAPSHOT, after);
     }
 }

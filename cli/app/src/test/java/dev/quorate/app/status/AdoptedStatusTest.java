@@ -10,6 +10,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.rules.StatusRules;
+import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.RenewalPolicy;
@@ -32,6 +33,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager;
 
 import org.junit.jupiter.api.AutoClose;
@@ -352,7 +354,40 @@ class AdoptedStatusTest {
         return view;
     }
 
+    @Test
+    void unfinishedRestoreHidesTheArchiversErrorAboutTheOldMembers() throws Exception {
+        ArchiverHeartbeat.writeFailure(cluster.state(), "no member is reachable", now);
+        ClusterRecord active = cluster.record();
+        var request = new ClusterRecord.Request(ClusterRecord.Request.Kind.RESTORE, "latest");
+        var previous = new ClusterRecord.Previous(active.incarnation(), Optional.empty());
+        cluster.state()
+                .write(
+                        active.restoring(
+                                "next",
+                                "",
+                                new ClusterRecord.InPlace(
+                                        now,
+                                        request,
+                                        "restore run -c dev --latest --in-place",
+                                        List.of(),
+                                        40,
+                                        1040,
+                                        previous,
+                                        Optional.empty())));
+
+        assertThat(allConditions())
+                .filteredOn(each -> each.reason() == Condition.Reason.ARCHIVE_FAILING)
+                .extracting(Condition::message)
+                .containsExactly("archiving is suspended until the restore has finished");
+    }
+
     private List<Condition> conditions() throws Exception {
+        return allConditions().stream()
+                .filter(each -> each.type() != Condition.Type.PROTECTION)
+                .toList();
+    }
+
+    private List<Condition> allConditions() throws Exception {
         var access =
                 new ExternalSpec(
                         endpoints(),
@@ -374,10 +409,7 @@ class AdoptedStatusTest {
         var probe = new LiveStatus.Probe(observe(), certificates, ClusterFacts.Checks.NONE);
         var backups = FactReader.backups(cluster.state(), spec, true, () -> now);
         return StatusRules.conditions(
-                        FactReader.inDaemon(cluster.state(), now, probe, backups, Optional.empty()))
-                .stream()
-                .filter(each -> each.type() != Condition.Type.PROTECTION)
-                .toList();
+                FactReader.inDaemon(cluster.state(), now, probe, backups, Optional.empty()));
     }
 
     private List<Reason> reasons() throws Exception {

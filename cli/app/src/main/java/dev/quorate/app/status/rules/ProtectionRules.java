@@ -13,6 +13,7 @@ import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.cron.CronSchedule;
+import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -164,6 +165,15 @@ final class ProtectionRules {
     }
 
     static Optional<Condition> archiveFailing(ClusterFacts facts) {
+        // An unfinished restore suspends the archiver, whose last error is about the old members.
+        if (facts.record().state() == ClusterRecord.State.RESTORING) {
+            return facts.backups()
+                    .archiveProblem()
+                    .map(_ ->
+                            Condition.of(
+                                    Reason.ARCHIVE_FAILING,
+                                    "archiving is suspended until the restore has finished"));
+        }
         return facts.backups()
                 .archiveProblem()
                 .map(problem ->
