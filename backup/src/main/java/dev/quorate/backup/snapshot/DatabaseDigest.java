@@ -24,19 +24,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
             String sha256,
             String snapshotSha256,
             int snapshotCrc32c,
-            Optional<Corruption> finding) {
-        /// Finishes both sums, which have received the whole database.
-        static Result of(MessageDigest digest, CRC32C checksum, Optional<Corruption> finding) {
-            byte[] trailer = copyOf(digest).digest();
-            checksum.update(trailer);
-            var hex = HexFormat.of();
-            return new Result(
-                    hex.formatHex(trailer),
-                    hex.formatHex(digest.digest(trailer)),
-                    (int) checksum.getValue(),
-                    finding);
-        }
-    }
+            Optional<Corruption> finding) {}
 
     /// Small enough to stay in the CPU cache, because each chunk is read twice.
     private static final int CHUNK_BYTES = 64 * 1024;
@@ -71,7 +59,14 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
                 early = copyOf(digest).digest();
             }
         }
-        return Result.of(digest, checksum, finding(copyOf(digest).digest(), early));
+        var whole = copyOf(digest).digest();
+        checksum.update(whole);
+        var hex = HexFormat.of();
+        return new Result(
+                hex.formatHex(whole),
+                hex.formatHex(digest.digest(whole)),
+                (int) checksum.getValue(),
+                finding(whole, early));
     }
 
     private Optional<Corruption> finding(byte[] whole, byte[] early) {

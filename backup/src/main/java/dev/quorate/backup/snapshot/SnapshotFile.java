@@ -86,19 +86,7 @@ public final class SnapshotFile implements AutoCloseable {
 
     /// Verifies the whole file and computes its statistics and hashes.
     public SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
-        return unlessChanged(new SnapshotVerifier(bytes, container, contents, seed).verify(rule));
-    }
-
-    /// Like [#verify(TrailerRule)], for a file without a trailer that was hashed while it was
-    /// written.
-    public SnapshotVerdict verify(GrowingFileDigest digest)
-            throws IOException, InterruptedException {
-        return unlessChanged(
-                new SnapshotVerifier(bytes, container, contents, seed)
-                        .verify(TrailerRule.OPTIONAL, digest::finish));
-    }
-
-    private SnapshotVerdict unlessChanged(SnapshotVerdict verification) throws IOException {
+        var verification = new SnapshotVerifier(bytes, container, contents, seed).verify(rule);
         return unchanged()
                 ? verification
                 : new SnapshotVerdict.Corrupt(

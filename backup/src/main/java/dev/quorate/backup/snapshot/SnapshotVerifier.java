@@ -42,28 +42,23 @@ final class SnapshotVerifier {
     SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
         try (var task =
                 new BackgroundTask<>("snapshot-digest", new DatabaseDigest(bytes, container))) {
-            return verify(rule, task::get);
+            var findings = new ArrayList<>(container.findings());
+            var pass = attempt(this::readAll, findings);
+            var digest = attempt(task::get, findings);
+            digest.flatMap(DatabaseDigest.Result::finding).ifPresent(findings::add);
+            if (rule == TrailerRule.REQUIRED && !container.trailerPresent() && findings.isEmpty()) {
+                findings.add(
+                        new Corruption(
+                                Kind.TRAILER_MISSING,
+                                bytes.length(),
+                                "the file does not end with a SHA-256 trailer"));
+            }
+            return findings.isEmpty()
+                    ? new SnapshotVerdict.Intact(
+                            pass.orElseThrow()
+                                    .report(bytes.length(), container, digest.orElseThrow()))
+                    : new SnapshotVerdict.Corrupt(List.copyOf(findings));
         }
-    }
-
-    /// @param checksums waits for the other thread
-    SnapshotVerdict verify(TrailerRule rule, Work<DatabaseDigest.Result> checksums)
-            throws IOException, InterruptedException {
-        var findings = new ArrayList<>(container.findings());
-        var pass = attempt(this::readAll, findings);
-        var digest = attempt(checksums, findings);
-        digest.flatMap(DatabaseDigest.Result::finding).ifPresent(findings::add);
-        if (rule == TrailerRule.REQUIRED && !container.trailerPresent() && findings.isEmpty()) {
-            findings.add(
-                    new Corruption(
-                            Kind.TRAILER_MISSING,
-                            bytes.length(),
-                            "the file does not end with a SHA-256 trailer"));
-        }
-        return findings.isEmpty()
-                ? new SnapshotVerdict.Intact(
-                        pass.orElseThrow().report(bytes.length(), container, digest.orElseThrow()))
-                : new SnapshotVerdict.Corrupt(List.copyOf(findings));
     }
 
     private SnapshotScan readAll() throws IOException, InterruptedException {
@@ -94,7 +89,7 @@ final class SnapshotVerifier {
         return Optional.empty();
     }
 
-    interface Work<T> {
+    private interface Work<T> {
         T run() throws IOException, InterruptedException;
     }
 }

@@ -27,26 +27,8 @@ public final class DatabaseWriter implements AutoCloseable {
     private final TreeMap<String, byte[]> buckets = new TreeMap<>();
 
     public DatabaseWriter(FileChannel channel, int pageBytes) throws IOException {
-        this(new PageSink(channel, pageBytes), new byte[(int) FIRST_PAGE * pageBytes]);
-    }
-
-    private DatabaseWriter(PageSink sink, byte[] metaPages) throws IOException {
-        this.sink = sink;
-        sink.put(metaPages);
-    }
-
-    /// Returns a writer that writes nothing. Its [#finish] returns the meta pages that the file
-    /// would have.
-    public static DatabaseWriter measuring(int pageBytes) throws IOException {
-        return new DatabaseWriter(
-                new PageSink(null, pageBytes), new byte[(int) FIRST_PAGE * pageBytes]);
-    }
-
-    /// Returns a writer that changes no written byte, if it gets the records that these meta pages
-    /// were measured with.
-    public static DatabaseWriter appending(FileChannel channel, int pageBytes, byte[] metaPages)
-            throws IOException {
-        return new DatabaseWriter(new PageSink(channel, pageBytes), metaPages);
+        sink = new PageSink(channel, pageBytes);
+        sink.start();
     }
 
     /// Writes a new file that has etcd's buckets, no records and no checksum.
@@ -76,8 +58,7 @@ public final class DatabaseWriter implements AutoCloseable {
     /// the even transaction first, then its predecessor.
     ///
     /// @param transaction the transaction ID of the base file
-    /// @return both meta pages
-    public byte[] finish(long transaction, long rootSequence) throws IOException {
+    public void finish(long transaction, long rootSequence) throws IOException {
         long root;
         try (var tree = new TreeWriter(sink, LEAF_FLAG_BUCKET)) {
             for (var bucket : buckets.entrySet()) {
@@ -89,12 +70,9 @@ public final class DatabaseWriter implements AutoCloseable {
         sink.end();
         long pages = sink.nextPage();
         long even = (transaction + 2) & ~1L;
-        ByteBuffer metaPages = ByteBuffer.allocate((int) FIRST_PAGE * sink.pageBytes());
         for (long page = 0; page < FIRST_PAGE; page++) {
-            metaPages.put(meta(page, root, rootSequence, freelist, pages, even - page));
+            sink.meta(page, meta(page, root, rootSequence, freelist, pages, even - page));
         }
-        sink.meta(metaPages.array());
-        return metaPages.array();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package dev.quorate.backup.snapshot.bolt;
 
-import org.jspecify.annotations.Nullable;
+import static dev.quorate.backup.snapshot.bolt.PageLayout.FIRST_PAGE;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 
-/// Writes pages sequentially through an off-heap buffer.
+/// Writes pages sequentially through an off-heap buffer. The two meta pages are written last, into
+/// the space reserved for them.
 final class PageSink implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 1024 * 1024;
@@ -22,7 +23,7 @@ final class PageSink implements AutoCloseable {
     private static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-    private final @Nullable FileChannel channel;
+    private final FileChannel channel;
     private final int pageBytes;
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment buffer = arena.allocate(BUFFER_BYTES);
@@ -30,8 +31,7 @@ final class PageSink implements AutoCloseable {
     private int filled;
     private long flushed;
 
-    /// @param channel null to count the pages without writing them
-    PageSink(@Nullable FileChannel channel, int pageBytes) throws IOException {
+    PageSink(FileChannel channel, int pageBytes) throws IOException {
         this.channel = channel;
         this.pageBytes = pageBytes;
     }
@@ -40,8 +40,9 @@ final class PageSink implements AutoCloseable {
         return pageBytes;
     }
 
-    boolean writes() {
-        return channel != null;
+    /// Reserves space for the meta pages.
+    void start() throws IOException {
+        zeros(FIRST_PAGE * pageBytes);
     }
 
     /// Starts a page, with as many overflow pages as it needs.
@@ -95,18 +96,16 @@ final class PageSink implements AutoCloseable {
         while (at < end) {
             reserve(1);
             long step = Math.min(BUFFER_BYTES - filled, end - at);
-            if (writes()) {
-                source.copy(at, buffer, filled, step);
-            }
+            source.copy(at, buffer, filled, step);
             filled += (int) step;
             at += step;
         }
     }
 
-    /// Flushes the buffer and writes both meta pages at the start of the file.
-    void meta(byte[] pages) throws IOException {
+    /// Flushes the buffer and writes a meta page at its position.
+    void meta(long page, byte[] bytes) throws IOException {
         flush();
-        write(ByteBuffer.wrap(pages), 0);
+        write(ByteBuffer.wrap(bytes), page * pageBytes);
     }
 
     @Override
@@ -137,9 +136,6 @@ final class PageSink implements AutoCloseable {
     }
 
     private void write(ByteBuffer source, long position) throws IOException {
-        if (channel == null) {
-            return;
-        }
         for (long at = position; source.hasRemaining(); ) {
             at += channel.write(source, at);
         }

@@ -71,9 +71,7 @@ public final class TreeWriter implements AutoCloseable {
             emitLarge(source, offset, keyLength, valueLength);
             return;
         }
-        if (sink.writes()) {
-            source.copy(offset, data, dataLength, bytes);
-        }
+        source.copy(offset, data, dataLength, bytes);
         keyLengths[count] = keyLength;
         valueLengths[count] = (int) valueLength;
         count++;

@@ -1,10 +1,10 @@
 package dev.quorate.backup.snapshot.rebuild;
 
 import dev.quorate.BackgroundTask;
-import dev.quorate.backup.snapshot.GrowingFileDigest;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.mvcc.Compaction;
 import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.RebuildException;
@@ -21,8 +21,8 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Objects;
 
-/// Executes a rebuild: writes and hashes a temporary file, verifies it, appends the trailer, syncs
-/// it and renames it.
+/// Executes a rebuild: writes a temporary file, verifies it, appends the trailer, syncs it and
+/// renames it.
 final class RebuildWriter {
 
     private final RebuildInput source;
@@ -41,15 +41,14 @@ final class RebuildWriter {
         var directory = Objects.requireNonNull(target.toAbsolutePath().normalize().getParent());
         // Temporary files are owner-only, as all files with cluster data must be.
         var partial = Files.createTempFile(directory, target.getFileName() + ".", ".partial");
-        try (var arena = Arena.ofConfined();
-                var digest = new GrowingFileDigest(partial)) {
+        try (var arena = Arena.ofConfined()) {
             var database = new RebuiltDatabase(source, compaction, arena);
             database.writeTo(partial, live);
             source.requireUnchanged();
             SnapshotReport report;
             try (var sync =
                     new BackgroundTask<>("rebuild-sync", () -> append(partial, new byte[0]))) {
-                report = readBack(partial, digest, database.entries());
+                report = readBack(partial, database.entries());
                 var _ = sync.get();
             }
             append(partial, HexFormat.of().parseHex(report.sha256()));
@@ -66,10 +65,10 @@ final class RebuildWriter {
         }
     }
 
-    private SnapshotReport readBack(Path file, GrowingFileDigest digest, long entries)
+    private SnapshotReport readBack(Path file, long entries)
             throws IOException, InterruptedException {
         try (var written = SnapshotFile.open(file)) {
-            return switch (written.verify(digest)) {
+            return switch (written.verify(TrailerRule.OPTIONAL)) {
                 case SnapshotVerdict.Intact(var report) -> {
                     requireEqual("entry count", entries, report.entries());
                     requireEqual("revision", revisionAfter(), report.revision());

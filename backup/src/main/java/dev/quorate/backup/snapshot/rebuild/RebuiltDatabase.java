@@ -15,17 +15,13 @@ import dev.quorate.backup.snapshot.mvcc.Compaction;
 import dev.quorate.backup.snapshot.mvcc.Entry;
 import dev.quorate.backup.snapshot.mvcc.EntryVisitor;
 import dev.quorate.backup.snapshot.mvcc.HashKvSum;
-import dev.quorate.backup.snapshot.mvcc.RebuildException;
 import dev.quorate.io.DiskReserve;
-
-import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -44,76 +40,38 @@ final class RebuiltDatabase {
     private final Compaction compaction;
     private final HashKvSum sum = new HashKvSum(0, _ -> true);
     private final Arena arena;
-
-    /// The puts that survive the compaction; null without one.
-    private @Nullable OffHeapBitSet newest;
-
+    private final OffHeapBitSet reached;
     private long entries;
     private long leasesAdded;
     private List<Long> leasesAssumed = List.of();
 
     /// @param arena must stay open while writing
-    RebuiltDatabase(RebuildInput source, Compaction compaction, Arena arena) {
+    RebuiltDatabase(RebuildInput source, Compaction compaction, Arena arena)
+            throws SnapshotException {
         this.source = source;
         this.base = source.base();
         this.compaction = compaction;
         this.arena = arena;
+        this.reached = base.pageSet(arena);
     }
 
-    /// Only appends to the file, so that it can be hashed meanwhile. The meta pages come first and
-    /// depend on all others, so a pass that copies no data computes them.
-    ///
     /// @param liveKeys visits the keys that exist at the revision
     void writeTo(Path file, EntryVisitor liveKeys) throws IOException, InterruptedException {
-        int pageBytes =
-                source.plan().pageBytes() == 0
-                        ? (int) base.meta().pageBytes()
-                        : source.plan().pageBytes();
-        boolean onlyLive = compaction.revision() >= source.revision();
-        if (!compaction.equals(Compaction.NONE)) {
-            newest = source.newestPuts(compaction, arena);
-        }
-        byte[] measured;
-        try (var database = DatabaseWriter.measuring(pageBytes)) {
-            measured = write(database, _ -> {});
-        }
-        EntryVisitor tally =
-                entry -> {
-                    if (compaction.bumped()) {
-                        sum.add(entry);
-                    }
-                    if (onlyLive && !entry.tombstone() && !entry.bumpMark()) {
-                        liveKeys.visit(entry);
-                    }
-                };
-        try (var channel = DiskReserve.open(file);
-                var database = DatabaseWriter.appending(channel, pageBytes, measured)) {
-            if (!Arrays.equals(write(database, tally), measured)) {
-                throw new RebuildException(
-                        RebuildException.Reason.OUTPUT_CORRUPT,
-                        "the snapshot or the changes were modified during the rebuild");
-            }
-        }
-        if (!onlyLive) {
-            source.forEachLive(liveKeys);
-        }
-    }
-
-    /// @param kept visits each entry of the `key` bucket that comes from the history
-    /// @return the meta pages
-    private byte[] write(DatabaseWriter database, EntryVisitor kept)
-            throws IOException, InterruptedException {
-        OffHeapBitSet reached = base.pageSet(arena);
+        var plan = source.plan();
+        int pageBytes = plan.pageBytes() == 0 ? (int) base.meta().pageBytes() : plan.pageBytes();
         var buckets = base.requiredBuckets(reached);
-        try (var live = new LiveLeases(source.seed())) {
+        try (var channel = DiskReserve.open(file);
+                var database = new DatabaseWriter(channel, pageBytes);
+                var live = new LiveLeases(source.seed())) {
             var key = buckets.find(BucketName.KEY).orElseThrow();
-            database.bucket(BucketName.KEY, key.sequence(), tree -> writeEntries(tree, live, kept));
+            database.bucket(
+                    BucketName.KEY, key.sequence(), tree -> writeEntries(tree, live, liveKeys));
             for (var bucket : buckets.headers()) {
                 if (!bucket.name().equals(BucketName.KEY)) {
-                    copy(bucket, reached, added(bucket.name(), live), database);
+                    copy(bucket, added(bucket.name(), live), database);
                 }
             }
-            return database.finish(base.meta().transaction(), base.meta().rootSequence());
+            database.finish(base.meta().transaction(), base.meta().rootSequence());
         }
     }
 
@@ -133,31 +91,44 @@ final class RebuiltDatabase {
                 leasesAssumed);
     }
 
-    private void writeEntries(TreeWriter tree, LiveLeases live, EntryVisitor kept)
+    private void writeEntries(TreeWriter tree, LiveLeases live, EntryVisitor liveKeys)
             throws IOException, InterruptedException {
-        entries = 0;
+        boolean onlyLive = compaction.revision() >= source.revision();
+        if (!onlyLive) {
+            source.forEachLive(liveKeys);
+        }
+        if (compaction.equals(Compaction.NONE)) {
+            source.history().forEachUpTo(source.revision(), entry -> write(entry, tree, live));
+            return;
+        }
+        var newest = source.newestPuts(compaction, arena);
         long[] number = {0};
         source.history()
                 .forEachUpTo(
                         source.revision(),
                         entry -> {
-                            if (newest == null || compaction.keeps(entry, ++number[0], newest)) {
-                                long start = entry.dataOffset();
-                                int nameLength = entry.revisionKeyLength();
-                                tree.add(
-                                        entry.bytes(),
-                                        start,
-                                        nameLength,
-                                        entry.dataEnd() - start - nameLength);
-                                live.add(entry);
-                                kept.visit(entry);
-                                entries++;
+                            if (compaction.keeps(entry, ++number[0], newest)) {
+                                write(entry, tree, live);
+                                if (onlyLive && !entry.tombstone() && !entry.bumpMark()) {
+                                    liveKeys.visit(entry);
+                                }
                             }
                         });
         if (compaction.bumped()) {
             tree.add(name(compaction.revision()), new byte[0]);
             entries++;
         }
+    }
+
+    private void write(Entry entry, TreeWriter tree, LiveLeases live) throws IOException {
+        long start = entry.dataOffset();
+        int nameLength = entry.revisionKeyLength();
+        tree.add(entry.bytes(), start, nameLength, entry.dataEnd() - start - nameLength);
+        live.add(entry);
+        if (compaction.bumped()) {
+            sum.add(entry);
+        }
+        entries++;
     }
 
     private Iterator<Added> added(String bucket, LiveLeases live) throws SnapshotException {
@@ -173,11 +144,7 @@ final class RebuiltDatabase {
         };
     }
 
-    private void copy(
-            BucketHeader bucket,
-            OffHeapBitSet reached,
-            Iterator<Added> added,
-            DatabaseWriter database)
+    private void copy(BucketHeader bucket, Iterator<Added> added, DatabaseWriter database)
             throws IOException, InterruptedException {
         boolean dropped = source.plan().alarmsDropped() && bucket.name().equals(BucketName.ALARM);
         var records = new RecordMerge(base.bytes(), base.tree(reached, bucket), added);
