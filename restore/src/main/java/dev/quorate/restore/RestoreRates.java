@@ -31,6 +31,9 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     private static final String START = "start";
     private static final String VERIFY = "verify";
 
+    /// For all uploads together, which share this machine's link and processors.
+    private static final PhaseRate UPLOAD = PhaseRate.guess(0, 40 * MEGABYTE);
+
     private static final Map<String, PhaseRate> DEFAULTS =
             Map.of(
                     FETCH, PhaseRate.guess(0.2, 100 * MEGABYTE),
@@ -146,6 +149,12 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
                         start.estimate(raw).multipliedBy(startFactor(members)),
                         verify.estimate(raw)),
                 !known || !install.measured(raw) || !start.measured(raw) || !verify.measured(raw));
+    }
+
+    /// Returns the expected time to send the data to members on other machines. A drill cannot
+    /// measure it.
+    public static Duration upload(RestoreChain chain, long members) {
+        return UPLOAD.estimate(members * chain.rawBytes());
     }
 
     /// Returns the rates updated with the durations of one restore.

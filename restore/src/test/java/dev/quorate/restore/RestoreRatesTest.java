@@ -55,6 +55,15 @@ class RestoreRatesTest {
         assertThat(three.start()).isEqualTo(Duration.ofSeconds(4));
     }
 
+    @Test
+    void estimatesUploadsAtFortyMegabytesPerSecond() throws Exception {
+        RestoreChain chain = route();
+
+        assertThat(RestoreRates.upload(chain, 0)).isZero();
+        assertThat(RestoreRates.upload(chain, 40_000))
+                .isEqualTo(Duration.ofMillis(chain.rawBytes()));
+    }
+
     /// A failing disk must not block a restore.
     @Test
     void ignoresUnreadableFile() throws Exception {

@@ -8,6 +8,7 @@ import dev.quorate.app.snapshot.SnapshotFileService;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.RestoreRates.BackupKind;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -60,7 +61,7 @@ public record SourcePlanner(
                         name,
                         layout.request().placements().size(),
                         highest,
-                        overhead(cluster, view),
+                        overhead(cluster, layout, view),
                         view);
         return service.plan(
                 new RestoreRequest(
@@ -69,7 +70,16 @@ public record SourcePlanner(
                 cluster.progress());
     }
 
-    private static RestoreRequest.Overhead overhead(InPlaceCluster cluster, ClusterView view) {
+    private static RestoreRequest.Overhead overhead(
+            InPlaceCluster cluster, InPlaceDriver.Layout layout, ClusterView view) {
+        long uploads =
+                layout.request().placements().stream()
+                        .filter(member ->
+                                cluster.spec()
+                                        .host(member.host())
+                                        .filter(HostSpec::local)
+                                        .isEmpty())
+                        .count();
         Duration restart = cluster.driver().restartWait();
         BackupKind after =
                 cluster.handle().can(Capability.GUARD_HISTORY)
@@ -77,9 +87,10 @@ public record SourcePlanner(
                         : BackupKind.SNAPSHOT;
         if (!QuorumStarter.hasQuorum(view)) {
             Duration check = view.answers().isEmpty() ? Duration.ZERO : LEADERLESS_OBSERVATION;
-            return new RestoreRequest.Overhead(check, restart, BackupKind.NONE, after);
+            return new RestoreRequest.Overhead(uploads, check, restart, BackupKind.NONE, after);
         }
 
-        return new RestoreRequest.Overhead(Duration.ZERO, restart, BackupKind.SNAPSHOT, after);
+        return new RestoreRequest.Overhead(
+                uploads, Duration.ZERO, restart, BackupKind.SNAPSHOT, after);
     }
 }

@@ -84,9 +84,12 @@ public record RestoreRequest(
 
     /// The work of a restore in place that a new cluster does not need, for the estimate.
     ///
+    /// @param uploads the number of members on other machines
+    ///
     /// @param check how long the check before the point of no return waits for the old members
     /// @param restart how long the members take to stop, and wait for etcd's timeouts
     /// @param before the backup of the old state
     /// @param after the backup of the restored state
-    public record Overhead(Duration check, Duration restart, BackupKind before, BackupKind after) {}
+    public record Overhead(
+            long uploads, Duration check, Duration restart, BackupKind before, BackupKind after) {}
 }

@@ -317,7 +317,8 @@ public record RestoreService(
         Duration backups = Duration.ZERO;
         if (request.destination() instanceof RestoreRequest.InPlace inPlace) {
             RestoreRequest.Overhead overhead = inPlace.overhead();
-            estimate = estimate.withWaits(overhead.check(), overhead.restart());
+            Duration upload = RestoreRates.upload(plan.point().chain(), overhead.uploads());
+            estimate = estimate.withWaits(upload.plus(overhead.check()), overhead.restart());
             backups = estimate.backup(overhead.before()).plus(estimate.backup(overhead.after()));
         } else if (request.destination() instanceof NewCluster cluster
                 && cluster.name().equals(plan.base().cluster())) {
