@@ -359,4 +359,9 @@ public record HostView(
                 ? Optional.of(result)
                 : Optional.empty();
     }
+
+    /// Returns the size of the member's database and log, or 0 if it is unknown.
+    public long dataBytes() {
+        return diagnostics.files().bytes();
+    }
 }

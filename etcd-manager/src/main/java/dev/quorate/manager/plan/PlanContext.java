@@ -85,11 +85,7 @@ record PlanContext(
     /// Returns how long a member may take to start. etcd first indexes its whole database, which
     /// takes 5s for a GiB of 2 KiB values, and several times as long for small values.
     Duration startTimeout() {
-        long bytes =
-                view.hosts().stream()
-                        .mapToLong(host -> host.diagnostics().files().bytes())
-                        .max()
-                        .orElse(0);
+        long bytes = view.hosts().stream().mapToLong(HostView::dataBytes).max().orElse(0);
         long gibibytes = bytes >> 30;
         return TIMEOUT.multipliedBy(1 + gibibytes);
     }
