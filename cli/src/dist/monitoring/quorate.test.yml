@@ -15,7 +15,7 @@ tests:
             exp_annotations:
               summary: "No Quorate daemon is active. Clusters are not being repaired or backed up."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#daemonstopped"
   - name: QuorateQuorumLost
     interval: 1m
     input_series:
@@ -30,7 +30,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad has lost quorum or is unreachable."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#quorum-is-lost"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#quorumlost"
   - name: QuorateNoFailureTolerance
     interval: 1m
     input_series:
@@ -45,7 +45,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad loses quorum if one more member fails."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-member-is-down"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#nofailuretolerance"
   - name: QuorateMemberUnhealthy
     interval: 1m
     input_series:
@@ -60,7 +60,7 @@ tests:
             exp_annotations:
               summary: "Member m1 of bad is not healthy."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-member-is-down"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#memberunhealthy"
   - name: QuorateDataMismatch
     interval: 1m
     input_series:
@@ -74,7 +74,7 @@ tests:
             exp_annotations:
               summary: "A member of bad has different data than the others."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-reports-corruption"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#datamismatch"
   - name: QuorateClusterReplaced
     interval: 1m
     input_series:
@@ -89,12 +89,12 @@ tests:
             exp_annotations:
               summary: "Cluster bad was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#newlineage"
           - exp_labels: {cluster: empty, reason: HistoryLost, severity: critical}
             exp_annotations:
               summary: "Cluster empty was restored or re-created outside Quorate."
               description: "Run: quorate cluster status -c empty"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#historylost"
   - name: QuorateBackupsDiverged
     interval: 1m
     input_series:
@@ -108,7 +108,7 @@ tests:
             exp_annotations:
               summary: "The backups of bad contradict each other or the cluster."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-backups-have-diverged"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#historyforked"
   - name: QuorateRepairBlocked
     interval: 1m
     input_series:
@@ -123,7 +123,7 @@ tests:
             exp_annotations:
               summary: "Automatic repair of bad is blocked: PAUSED."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-refuses-to-repair"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#blocked-repair"
   - name: QuorateNotMonitored
     interval: 1m
     input_series:
@@ -137,7 +137,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad has not been probed for a minute. Check the daemon log."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#notmonitored"
   - name: QuorateManagerReplaced
     interval: 1m
     input_series:
@@ -151,7 +151,7 @@ tests:
             exp_annotations:
               summary: "This daemon may no longer be the manager of cluster bad."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#another-manager-has-taken-over"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#stateoutdated"
   - name: QuorateManagerStarved
     interval: 1m
     input_series:
@@ -165,7 +165,7 @@ tests:
             exp_annotations:
               summary: "Cluster bad cannot be checked, because the daemon gets too little processor time."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#managerstarved"
   - name: QuorateStateUnavailable
     interval: 1m
     input_series:
@@ -179,7 +179,7 @@ tests:
             exp_annotations:
               summary: "The daemon of bad cannot reach its state. Repairs and scheduled jobs are suspended."
               description: "Run: quorate daemon status"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#stateunavailable"
   - name: QuorateNotificationsFailing
     interval: 1m
     input_series:
@@ -194,7 +194,7 @@ tests:
             exp_annotations:
               summary: "Notifications to bad have been queued for 15 minutes."
               description: "Run: quorate daemon notify-test"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#notifications-do-not-arrive"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#queued-notifications"
   - name: QuorateMemberLagging
     interval: 1m
     input_series:
@@ -209,7 +209,7 @@ tests:
             exp_annotations:
               summary: "Member m1 of bad is 6000 Raft entries behind."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-is-slow"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
   - name: QuorateAlarm
     interval: 1m
     input_series:
@@ -223,7 +223,7 @@ tests:
             exp_annotations:
               summary: "etcd raised a NOSPACE alarm on m1 of bad."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-database-is-full"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#alarm"
   - name: QuorateDatabaseNearQuota
     interval: 1m
     input_series:
@@ -240,7 +240,7 @@ tests:
             exp_annotations:
               summary: "The database of m1 is above 85% of its quota. etcd rejects writes at 100%."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-database-is-full"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#database-size"
   - name: QuorateCertificateExpiring
     interval: 1m
     input_series:
@@ -254,7 +254,7 @@ tests:
             exp_annotations:
               summary: "The peer certificate of m1 expires within 14 days."
               description: "Run: quorate certs status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#certificates-are-expiring-or-expired"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#certificateexpiring"
   - name: QuorateBackupStale
     interval: 1m
     input_series:
@@ -268,7 +268,7 @@ tests:
             exp_annotations:
               summary: "The last successful snapshot of bad is more than two days old."
               description: "Run: quorate backup now -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#backupoverdue"
   - name: QuorateBackupsMissing
     interval: 1m
     input_series:
@@ -282,7 +282,7 @@ tests:
             exp_annotations:
               summary: "Backups of bad were deleted or overwritten outside Quorate."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#backupsmissing"
   - name: QuorateSpoolFull
     interval: 1m
     input_series:
@@ -296,7 +296,7 @@ tests:
             exp_annotations:
               summary: "Archiving of bad has stopped, because the spool is full."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-spool-is-full"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#spoolfull"
   - name: QuorateJobOverdue
     interval: 1m
     input_series:
@@ -313,7 +313,7 @@ tests:
             exp_annotations:
               summary: "The snapshot job of bad has not succeeded for two intervals."
               description: "Run: quorate backup schedule list -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
   - name: QuorateJobFailing
     interval: 1m
     input_series:
@@ -327,7 +327,7 @@ tests:
             exp_annotations:
               summary: "The snapshot job of bad failed 3 times in a row."
               description: "Run: quorate backup schedule list -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
   - name: QuorateDrillFailed
     interval: 1m
     input_series:
@@ -341,7 +341,7 @@ tests:
             exp_annotations:
               summary: "The last restore drill of bad failed."
               description: "Run: quorate dr status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-drill-fails"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#drillfailed"
   - name: QuorateRtoMissed
     interval: 1m
     input_series:
@@ -359,7 +359,7 @@ tests:
             exp_annotations:
               summary: "The last restore drill of bad took longer than the RTO objective."
               description: "Run: quorate dr status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-rpo-is-missed"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#rtomissed"
   - name: QuorateRpoMissed
     interval: 1m
     input_series:
@@ -376,7 +376,7 @@ tests:
             exp_annotations:
               summary: "The RPO of bad is 1m 30s, above its objective."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-rpo-is-missed"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#rpomissed"
   - name: QuorateStoreUnreachable
     interval: 1m
     input_series:
@@ -391,7 +391,7 @@ tests:
             exp_annotations:
               summary: "The backup store of bad is unreachable."
               description: "Run: quorate backup list -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#storeunreachable"
   - name: QuorateSecondaryBehind
     interval: 1m
     input_series:
@@ -406,7 +406,7 @@ tests:
             exp_annotations:
               summary: "The secondary store of bad is more than 10 minutes behind."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-secondary-store-is-behind"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#secondaryfailing"
   - name: QuorateClockSkew
     interval: 1m
     input_series:
@@ -420,7 +420,7 @@ tests:
           - exp_labels: {cluster: bad, severity: warning}
             exp_annotations:
               summary: "The local clock differs from the S3 server of bad. S3 rejects requests at 15 minutes of skew."
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#clockskew"
   - name: QuorateHistoryDiverged
     interval: 1m
     input_series:
@@ -434,7 +434,7 @@ tests:
             exp_annotations:
               summary: "The history of bad diverged from its archive. The earlier history is retained."
               description: "Run: quorate backup status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#newlineage"
   - name: QuorateArchiveBehind
     interval: 1m
     input_series:
@@ -449,7 +449,7 @@ tests:
             exp_annotations:
               summary: "Archiving of bad is more than 5 minutes behind."
               description: "Run: quorate backup status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#archivestalled"
   - name: QuorateArchiveGap
     interval: 1m
     input_series:
@@ -463,7 +463,7 @@ tests:
             exp_annotations:
               summary: "Revisions of bad are missing from the archive."
               description: "Run: quorate backup status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#archive-gap"
   - name: QuorateNotProtected
     interval: 1m
     input_series:
@@ -479,4 +479,4 @@ tests:
             exp_annotations:
               summary: "Cluster bad has no snapshot, or has an RPO objective and is not being archived."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#spoolfull"

@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "No Quorate daemon is active. Clusters are not being repaired or backed up."
           description: "Run: quorate daemon status"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#daemonstopped"
       - alert: QuorateQuorumLost
         expr: quorate_cluster_has_quorum == 0
         for: 30s
@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }} has lost quorum or is unreachable."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#quorum-is-lost"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#quorumlost"
       - alert: QuorateNoFailureTolerance
         expr: quorate_cluster_condition{reason="NoFailureTolerance"} == 1
         for: 5m
@@ -26,7 +26,7 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }} loses quorum if one more member fails."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-member-is-down"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#nofailuretolerance"
       - alert: QuorateMemberUnhealthy
         expr: quorate_member_healthy == 0
         for: 5m
@@ -34,28 +34,28 @@ groups:
         annotations:
           summary: "Member {{ $labels.member }} of {{ $labels.cluster }} is not healthy."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-member-is-down"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#memberunhealthy"
       - alert: QuorateDataMismatch
         expr: quorate_cluster_condition{reason="DataMismatch"} == 1
         labels: {severity: critical}
         annotations:
           summary: "A member of {{ $labels.cluster }} has different data than the others."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-reports-corruption"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#datamismatch"
       - alert: QuorateClusterReplaced
         expr: quorate_cluster_condition{reason=~"NewLineage|HistoryLost"} == 1
         labels: {severity: "{{ $labels.severity }}"}
         annotations:
           summary: "Cluster {{ $labels.cluster }} was restored or re-created outside Quorate."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
       - alert: QuorateBackupsDiverged
         expr: quorate_cluster_condition{reason=~"HistoryForked|MinorityServing|ArchiveMismatch|SplitBrain|SeparateCluster"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The backups of {{ $labels.cluster }} contradict each other or the cluster."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-backups-have-diverged"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
       - alert: QuorateRepairBlocked
         expr: quorate_auto_repair_blocked == 1
         for: 10m
@@ -63,21 +63,21 @@ groups:
         annotations:
           summary: "Automatic repair of {{ $labels.cluster }} is blocked: {{ $labels.reason }}."
           description: "Run: quorate daemon status"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-refuses-to-repair"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#blocked-repair"
       - alert: QuorateNotMonitored
         expr: quorate_cluster_condition{reason="NotMonitored"} == 1
         labels: {severity: critical}
         annotations:
           summary: "Cluster {{ $labels.cluster }} has not been probed for a minute. Check the daemon log."
           description: "Run: quorate daemon status"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#notmonitored"
       - alert: QuorateManagerReplaced
         expr: quorate_cluster_condition{reason=~"ManagerReplaced|StateOutdated|UnknownSuccessor"} == 1
         labels: {severity: critical}
         annotations:
           summary: "This daemon may no longer be the manager of cluster {{ $labels.cluster }}."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#another-manager-has-taken-over"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
       - alert: QuorateManagerStarved
         expr: quorate_cluster_condition{reason="ManagerStarved"} == 1
         for: 1m
@@ -85,14 +85,14 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }} cannot be checked, because the daemon gets too little processor time."
           description: "Run: quorate daemon status"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#managerstarved"
       - alert: QuorateStateUnavailable
         expr: quorate_cluster_condition{reason="StateUnavailable"} == 1
         labels: {severity: warning}
         annotations:
           summary: "The daemon of {{ $labels.cluster }} cannot reach its state. Repairs and scheduled jobs are suspended."
           description: "Run: quorate daemon status"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-daemon-is-down-or-stuck"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#stateunavailable"
       - alert: QuorateNotificationsFailing
         expr: quorate_notifications_queued > 0
         for: 15m
@@ -100,7 +100,7 @@ groups:
         annotations:
           summary: "Notifications to {{ $labels.channel }} have been queued for 15 minutes."
           description: "Run: quorate daemon notify-test"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#notifications-do-not-arrive"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#queued-notifications"
       - alert: QuorateMemberLagging
         expr: quorate_member_raft_lag_entries > 5000
         for: 5m
@@ -108,14 +108,14 @@ groups:
         annotations:
           summary: "Member {{ $labels.member }} of {{ $labels.cluster }} is {{ $value }} Raft entries behind."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#etcd-is-slow"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#slow-requests"
       - alert: QuorateAlarm
         expr: quorate_member_alarm == 1
         labels: {severity: critical}
         annotations:
           summary: "etcd raised a {{ $labels.alarm }} alarm on {{ $labels.member }} of {{ $labels.cluster }}."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#{{ if eq $labels.alarm \"NOSPACE\" }}the-database-is-full{{ else }}etcd-reports-corruption{{ end }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#alarm"
       - alert: QuorateDatabaseNearQuota
         expr: quorate_member_db_size_bytes > on (cluster) group_left () 0.85 * quorate_cluster_db_quota_bytes
         for: 10m
@@ -123,35 +123,35 @@ groups:
         annotations:
           summary: "The database of {{ $labels.member }} is above 85% of its quota. etcd rejects writes at 100%."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-database-is-full"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#database-size"
       - alert: QuorateCertificateExpiring
         expr: quorate_cert_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.usage }} certificate of {{ $labels.owner }} expires within 14 days."
           description: "Run: quorate certs status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#certificates-are-expiring-or-expired"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#certificateexpiring"
       - alert: QuorateBackupStale
         expr: time() - quorate_backup_last_success_timestamp_seconds > 2 * 86400
         labels: {severity: critical}
         annotations:
           summary: "The last successful snapshot of {{ $labels.cluster }} is more than two days old."
           description: "Run: quorate backup now -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#backupoverdue"
       - alert: QuorateBackupsMissing
         expr: quorate_cluster_condition{reason="BackupsMissing"} == 1
         labels: {severity: critical}
         annotations:
           summary: "Backups of {{ $labels.cluster }} were deleted or overwritten outside Quorate."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-are-missing"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#backupsmissing"
       - alert: QuorateSpoolFull
         expr: quorate_cluster_condition{reason="SpoolFull"} == 1
         labels: {severity: critical}
         annotations:
           summary: "Archiving of {{ $labels.cluster }} has stopped, because the spool is full."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-spool-is-full"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#spoolfull"
       - alert: QuorateJobOverdue
         expr: >
           time() - quorate_backup_schedule_last_success_timestamp_seconds
@@ -161,28 +161,28 @@ groups:
         annotations:
           summary: "The {{ $labels.kind }} job of {{ $labels.cluster }} has not succeeded for two intervals."
           description: "Run: quorate backup schedule list -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
       - alert: QuorateJobFailing
         expr: quorate_backup_schedule_consecutive_failures > 2
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.kind }} job of {{ $labels.cluster }} failed {{ $value }} times in a row."
           description: "Run: quorate backup schedule list -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#jobfailing"
       - alert: QuorateDrillFailed
         expr: quorate_drill_last_passed == 0
         labels: {severity: critical}
         annotations:
           summary: "The last restore drill of {{ $labels.cluster }} failed."
           description: "Run: quorate dr status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#a-drill-fails"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#drillfailed"
       - alert: QuorateRtoMissed
         expr: sum by (cluster) (quorate_drill_duration_seconds) > on (cluster) quorate_rto_objective_seconds
         labels: {severity: warning}
         annotations:
           summary: "The last restore drill of {{ $labels.cluster }} took longer than the RTO objective."
           description: "Run: quorate dr status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-rpo-is-missed"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#rtomissed"
       - alert: QuorateRpoMissed
         expr: quorate_rpo_seconds > quorate_rpo_objective_seconds
         for: 1m
@@ -190,7 +190,7 @@ groups:
         annotations:
           summary: "The RPO of {{ $labels.cluster }} is {{ $value | humanizeDuration }}, above its objective."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-rpo-is-missed"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#rpomissed"
       - alert: QuorateStoreUnreachable
         expr: quorate_repo_up == 0
         for: 5m
@@ -198,7 +198,7 @@ groups:
         annotations:
           summary: "The backup store of {{ $labels.cluster }} is unreachable."
           description: "Run: quorate backup list -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#storeunreachable"
       - alert: QuorateSecondaryBehind
         expr: quorate_secondary_lag_seconds > 600
         for: 5m
@@ -206,14 +206,14 @@ groups:
         annotations:
           summary: "The secondary store of {{ $labels.cluster }} is more than 10 minutes behind."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-secondary-store-is-behind"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#secondaryfailing"
       - alert: QuorateClockSkew
         expr: abs(quorate_clock_skew_seconds) > 2
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The local clock differs from the S3 server of {{ $labels.cluster }}. S3 rejects requests at 15 minutes of skew."
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#s3-errors"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#clockskew"
       - alert: QuorateHistoryDiverged
         expr: >
           increase(quorate_archive_lineage_mismatch_total[1h]) > 0
@@ -222,7 +222,7 @@ groups:
         annotations:
           summary: "The history of {{ $labels.cluster }} diverged from its archive. The earlier history is retained."
           description: "Run: quorate backup status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-history-was-replaced"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#newlineage"
       - alert: QuorateArchiveBehind
         expr: time() - quorate_archive_confirmed_timestamp_seconds > 300
         for: 1m
@@ -230,7 +230,7 @@ groups:
         annotations:
           summary: "Archiving of {{ $labels.cluster }} is more than 5 minutes behind."
           description: "Run: quorate backup status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#archivestalled"
       - alert: QuorateArchiveGap
         expr: >
           increase(quorate_archive_gaps_recorded_total[1h]) > 0
@@ -239,7 +239,7 @@ groups:
         annotations:
           summary: "Revisions of {{ $labels.cluster }} are missing from the archive."
           description: "Run: quorate backup status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#the-archive-is-behind"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#archive-gap"
       - alert: QuorateNotProtected
         expr: >
           (quorate_rpo_objective_seconds unless on (cluster) quorate_archive_confirmed_timestamp_seconds)
@@ -250,4 +250,4 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }} has no snapshot, or has an RPO objective and is not being archived."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/troubleshooting.md#backups-fail"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
