@@ -12,3 +12,9 @@ updates:
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: weekly}
+  - package-ecosystem: pip
+    directory: /.github/site
+    schedule: {interval: monthly}
+    groups:
+      site:
+        patterns: ["*"]

@@ -479,4 +479,4 @@ tests:
             exp_annotations:
               summary: "Cluster bad has no snapshot, or has an RPO objective and is not being archived."
               description: "Run: quorate cluster status -c bad"
-              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#spoolfull"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#norestorepoint"

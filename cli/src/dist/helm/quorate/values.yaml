@@ -103,6 +103,8 @@ serviceMonitor:
   labels: {}
 prometheusRule:
   enabled: false
+  # The page that alerts link to, such as https://docs.example.com/reference/conditions.html. Default: the file in Quorate's packages.
+  runbookUrl: ""
   labels: {}
 
 # A ConfigMap for Grafana's dashboard sidecar.

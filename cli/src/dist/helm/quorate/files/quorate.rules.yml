@@ -250,4 +250,4 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }} has no snapshot, or has an RPO objective and is not being archived."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
-          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#norestorepoint"

@@ -35,6 +35,9 @@ spec:
   {{- $rules := .Files.Get "files/quorate.rules.yml" | fromYaml }}
   {{- range $rules.groups }}
     {{- range .rules }}
+      {{- if $.Values.prometheusRule.runbookUrl }}
+        {{- $_ := set .annotations "runbook_url" (regexReplaceAllLiteral "^[^#]+" .annotations.runbook_url $.Values.prometheusRule.runbookUrl) }}
+      {{- end }}
       {{- $selected := regexReplaceAll "\\b(quorate_\\w+)\\{?" .expr "${0}\x00" }}
       {{- $_ := set . "expr" ($selected | replace "{\x00" (printf "{%s, " $own) | replace "\x00" (printf "{%s}" $own)) }}
     {{- end }}

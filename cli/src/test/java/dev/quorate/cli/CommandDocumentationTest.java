@@ -16,6 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -44,7 +45,7 @@ class CommandDocumentationTest {
         var page = Files.readString(REFERENCE);
         assertThat(page).contains(MARKER);
         var expected =
-                page.substring(0, page.indexOf(MARKER)) + MARKER + CommandReference.markdown(ROOT);
+                page.substring(0, page.indexOf(MARKER)) + MARKER + CommandReference.index(ROOT);
         if ("apply".equals(System.getProperty("format"))) {
             Files.writeString(REFERENCE, expected);
         }
@@ -52,6 +53,25 @@ class CommandDocumentationTest {
         assertThat(REFERENCE)
                 .as("run this test with -Dformat=apply to regenerate the page")
                 .hasContent(expected);
+    }
+
+    @Test
+    void eachNounHasACurrentPage() throws IOException {
+        Path directory = REFERENCE.resolveSibling("cli");
+        Map<String, String> expected = CommandReference.nounPages(ROOT);
+        for (var page : expected.entrySet()) {
+            Path file = directory.resolve(page.getKey());
+            if ("apply".equals(System.getProperty("format"))) {
+                Files.writeString(file, page.getValue());
+            }
+            assertThat(file)
+                    .as("run this test with -Dformat=apply to regenerate the page")
+                    .hasContent(page.getValue());
+        }
+
+        assertThat(directory.toFile().list())
+                .contains("cluster.md")
+                .containsExactlyInAnyOrderElementsOf(expected.keySet());
     }
 
     @ParameterizedTest

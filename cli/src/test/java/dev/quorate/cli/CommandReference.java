@@ -8,11 +8,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Renders the help of all commands as the generated part of `docs/reference/cli.md`.
+/// Renders the help of all commands as an index and a page for each noun.
 final class CommandReference {
     /// An option that at least this many commands have is described only once.
     private static final int COMMON_MIN = 6;
@@ -30,12 +32,39 @@ final class CommandReference {
                         .toList();
     }
 
-    static String markdown(CommandSpec root) {
+    /// Returns the generated part of `docs/reference/cli.md`.
+    static String index(CommandSpec root) {
         var reference = new CommandReference(root);
+        reference.add(new HelpPage(root));
         reference.addStableCommands();
         reference.addCommonOptions();
-        reference.pages.forEach(reference::add);
-        return String.join("\n\n", reference.blocks) + "\n";
+        return reference.text();
+    }
+
+    /// Returns the pages in `docs/reference/cli` by file name.
+    static Map<String, String> nounPages(CommandSpec root) {
+        var reference = new CommandReference(root);
+        var files = new TreeMap<String, String>();
+        for (HelpPage page : reference.pages) {
+            if (depth(page) == 1) {
+                reference.blocks.clear();
+                pages(page.command()).forEach(reference::add);
+                reference.blocks.add(
+                        "<!-- CommandDocumentationTest generates this page when run with"
+                                + " -Dformat=apply. -->");
+                files.put(page.command().name() + ".md", reference.text());
+            }
+        }
+        return files;
+    }
+
+    private String text() {
+        return String.join("\n\n", blocks) + "\n";
+    }
+
+    /// Returns the number of words after `quorate`.
+    private static int depth(HelpPage page) {
+        return page.command().qualifiedName().split(" ").length - 1;
     }
 
     /// Returns the help of a command and of all commands below it, in the order of the help.
@@ -89,7 +118,7 @@ final class CommandReference {
 
     private void add(HelpPage page) {
         var name = page.command().qualifiedName();
-        blocks.add("%s `%s`".formatted(name.split(" ").length > 2 ? "###" : "##", name));
+        blocks.add("%s `%s`".formatted(depth(page) == 0 ? "##" : "#".repeat(depth(page)), name));
         var description = page.description();
         blocks.add(escape(description.getFirst().replaceFirst("\\.?$", ".")));
         blocks.add("```\n" + page.synopsis() + "\n```");
@@ -119,7 +148,7 @@ final class CommandReference {
                         .collect(
                                 Collectors.joining(
                                         ", ",
-                                        "[Common options](#common-options): ",
+                                        "[Common options](../cli.md#common-options): ",
                                         ". Examples:")));
     }
 
@@ -136,13 +165,9 @@ final class CommandReference {
     }
 
     private static Row link(String parent, Row row) {
-        return new Row(
-                "[`%s`](#%s-%s)"
-                        .formatted(
-                                row.label(),
-                                parent.replace(' ', '-'),
-                                row.label().replace(' ', '-')),
-                row.description());
+        String file = parent.equals("quorate") ? "cli/" + row.label().split(" ")[0] + ".md" : "";
+        String anchor = (parent + " " + row.label()).replace(' ', '-');
+        return new Row("[`%s`](%s#%s)".formatted(row.label(), file, anchor), row.description());
     }
 
     private static String table(String heading, Stream<Row> rows) {

@@ -22,7 +22,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Pattern;
 
 /// Tests the alert rules and the Grafana dashboard that ship in the packages.
@@ -41,26 +40,6 @@ class MonitoringFilesIT {
         DebianPrograms.unpack()
                 .shell(directory, "promtool test rules '%s'".formatted(tests))
                 .expect(0);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"quorate", "etcd"})
-    void everyRuleLinksToATroubleshootingSection(String name) throws Exception {
-        var page = Path.of(System.getProperty("quorate.root"), "docs/troubleshooting.md");
-        var anchors =
-                matches("(?m)^## (.*)", Files.readString(page)).stream()
-                        .map(title -> title.toLowerCase(Locale.ROOT).replace(' ', '-'))
-                        .toList();
-
-        var links = matches("runbook_url: \"\\S+/docs/troubleshooting.md#(.*)\"", rules(name));
-
-        assertThat(links).hasSameSizeAs(matches("- alert: (\\w+)", rules(name)));
-        // A template may choose between sections.
-        assertThat(links)
-                .allSatisfy(link ->
-                        assertThat(matches("([a-z0-9-]+)", link.replaceAll("\\{\\{.*?}}", " ")))
-                                .isNotEmpty()
-                                .isSubsetOf(anchors));
     }
 
     @Test

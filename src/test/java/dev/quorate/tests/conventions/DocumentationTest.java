@@ -57,7 +57,9 @@ class DocumentationTest {
         var pages =
                 Repository.current().files("docs", ".md").stream()
                         .map(page -> docs.relativize(page).toString())
-                        .filter(page -> !page.equals("README.md") && !page.startsWith("adr/"));
+                        .filter(page ->
+                                !page.equals("README.md")
+                                        && !page.matches("adr/\\d.*|reference/cli/.*"));
 
         assertThat(Repository.read(docs.resolve("README.md")))
                 .contains(pages.map("](%s)"::formatted).toList());
@@ -76,6 +78,17 @@ class DocumentationTest {
         }
 
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void indexOfDecisionsListsEveryRecord() {
+        Stream<String> records =
+                repository.files("docs/adr", ".md").stream()
+                        .map(file -> file.getFileName().toString())
+                        .filter(name -> !name.equals("README.md"));
+
+        assertThat(Repository.read(repository.root().resolve("docs/adr/README.md")))
+                .contains(records.map("](%s)"::formatted).toList());
     }
 
     @Test
@@ -177,7 +190,7 @@ class DocumentationTest {
     }
 
     /// Returns the anchors that GitHub generates for the headings.
-    private static Set<String> anchors(String text) {
+    static Set<String> anchors(String text) {
         return withoutCodeBlocks(text)
                 .lines()
                 .filter(line -> line.matches("#+ .*"))

@@ -69,7 +69,14 @@ final class Notifier implements AutoCloseable {
         var alerts = new ArrayList<Alert>();
         for (var incident : Incident.of(active, context)) {
             for (var condition : incident.conditions()) {
-                alerts.add(Alert.of(cluster, condition, incident, config.labels(), now));
+                alerts.add(
+                        Alert.of(
+                                cluster,
+                                condition,
+                                incident,
+                                config.labels(),
+                                config.runbookUrl(),
+                                now));
                 if (incident.isConsequence(condition)) {
                     consequences.put(alerts.getLast().labels(), now);
                 } else if (condition.reason() == Condition.Reason.ARCHIVE_FAILING) {

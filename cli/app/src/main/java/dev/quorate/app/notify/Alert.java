@@ -35,6 +35,7 @@ public record Alert(
             Condition condition,
             Incident incident,
             Map<String, String> extra,
+            RunbookUrl runbook,
             Instant now) {
         var labels = new TreeMap<>(extra);
         labels.put("alertname", "Quorate" + condition.reason().text());
@@ -60,6 +61,7 @@ public record Alert(
                 .flatMap(Optional::stream)
                 .reduce((one, other) -> one + "\n" + other)
                 .ifPresent(text -> annotations.put("description", text));
+        annotations.put("runbook_url", runbook.of(condition.reason()));
         var since = condition.since().filter(now::isAfter).orElse(now);
         return new Alert(labels, annotations, since, Optional.empty());
     }

@@ -30,17 +30,24 @@ import java.util.TreeMap;
 public record DaemonConfig(
         List<Channel> channels,
         Map<String, String> labels,
+        RunbookUrl runbookUrl,
         Optional<Heartbeat> heartbeat,
         DaemonOptions options) {
     public static final String FILE = "daemon.yaml";
 
     private static final DaemonConfig NONE =
-            new DaemonConfig(List.of(), Map.of(), Optional.empty(), DaemonOptions.NONE);
+            new DaemonConfig(
+                    List.of(),
+                    Map.of(),
+                    RunbookUrl.INSTALLED,
+                    Optional.empty(),
+                    DaemonOptions.NONE);
     private static final SectionSchema ROOT =
             schema(
                     FILE,
                     "notifications",
                     "labels",
+                    "runbookUrl",
                     "heartbeat",
                     "listen",
                     "identities",
@@ -122,6 +129,7 @@ public record DaemonConfig(
         return new DaemonConfig(
                 channels.stream().distinct().toList(),
                 root.field("labels").map(DaemonConfig::labels).orElse(Map.of()),
+                runbookUrl(root),
                 root.section("heartbeat", schema("heartbeat", "url", "every"))
                         .flatMap(DaemonConfig::heartbeat),
                 DaemonOptions.decode(root));
@@ -161,6 +169,12 @@ public record DaemonConfig(
                     .ifPresent(value -> labels.put(label.name(), value));
         }
         return labels;
+    }
+
+    private static RunbookUrl runbookUrl(Section root) {
+        var remedy = "use a URL such as \"https://docs.example.com/reference/conditions.html\"";
+        return root.optional("runbookUrl", value -> RunbookUrl.parse(value.text()), remedy)
+                .orElse(RunbookUrl.INSTALLED);
     }
 
     private static Optional<Heartbeat> heartbeat(Section section) {

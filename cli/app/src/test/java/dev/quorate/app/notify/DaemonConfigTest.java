@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Incident;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -93,5 +96,27 @@ class DaemonConfigTest {
                 .startsWith(stateRoot.resolve("daemon.yaml") + ":2:")
                 .contains(message)
                 .doesNotContain("s3cret");
+    }
+
+    @Test
+    void alertsLinkToTheEntryOfTheirCondition() throws IOException {
+        assertThat(runbookUrlOfAlert(read("runbookUrl: https://example.com/conditions.html")))
+                .isEqualTo("https://example.com/conditions.html#quorumlost");
+        assertThat(runbookUrlOfAlert(read("labels: {site: a}")))
+                .isEqualTo("file:///usr/share/doc/quorate/docs/reference/conditions.md#quorumlost");
+    }
+
+    private static String runbookUrlOfAlert(DaemonConfig config) {
+        Condition condition = Condition.of(Condition.Reason.QUORUM_LOST, "quorum is lost");
+        Incident incident = Incident.of(List.of(condition), Optional.empty()).getFirst();
+        Alert alert =
+                Alert.of(
+                        "prod",
+                        condition,
+                        incident,
+                        config.labels(),
+                        config.runbookUrl(),
+                        Instant.EPOCH);
+        return alert.annotations().getOrDefault("runbook_url", "");
     }
 }

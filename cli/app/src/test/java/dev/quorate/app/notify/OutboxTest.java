@@ -64,6 +64,7 @@ class OutboxTest {
                                         Incident.of(List.of(condition), Optional.empty())
                                                 .getFirst(),
                                         Map.of(),
+                                        RunbookUrl.INSTALLED,
                                         NOON))
                         .toList();
         outbox.update(cluster::equals, alerts, NOON);
