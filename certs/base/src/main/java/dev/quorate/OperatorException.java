@@ -28,7 +28,7 @@ public class OperatorException extends RuntimeException {
             @Nullable String unchanged,
             Remedy remedy,
             @Nullable Throwable cause) {
-        super(problem, cause);
+        super(ErrorText.plain(problem), cause);
         this.code = code;
         this.failure = code.failure();
         this.unchanged = unchanged;

@@ -14,6 +14,9 @@ public final class Text {
     /// The maximum width of an output line.
     public static final int COLUMNS_MAX = 120;
 
+    /// The width of a status screen.
+    public static final int SCREEN_COLUMNS = 100;
+
     private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
 
     private static final DateTimeFormatter EXACT =
@@ -103,13 +106,18 @@ public final class Text {
     ///
     /// @param continuationPrefix the prefix of every line after the first
     public static List<String> wrapped(String text, String continuationPrefix) {
+        return wrapped(text, continuationPrefix, COLUMNS_MAX);
+    }
+
+    /// Wraps text between words at this width.
+    public static List<String> wrapped(String text, String continuationPrefix, int columns) {
         var lines = new ArrayList<String>();
         var rest = text;
-        while (rest.length() > COLUMNS_MAX) {
+        while (rest.length() > columns) {
             var indent = rest.length() - rest.stripLeading().length();
-            var end = rest.lastIndexOf(' ', COLUMNS_MAX);
+            var end = rest.lastIndexOf(' ', columns);
             if (end <= indent) {
-                end = rest.indexOf(' ', COLUMNS_MAX);
+                end = rest.indexOf(' ', columns);
             }
             if (end < 0) {
                 break;

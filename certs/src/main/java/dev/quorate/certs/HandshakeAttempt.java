@@ -1,5 +1,7 @@
 package dev.quorate.certs;
 
+import dev.quorate.ErrorText;
+
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
@@ -97,8 +99,7 @@ final class HandshakeAttempt {
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        var message =
-                cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+        var message = cause.getMessage() == null ? ErrorText.kindOf(cause) : cause.getMessage();
         int alert = message.indexOf(ALERT);
         return alert < 0 ? message : "alert " + message.substring(alert + ALERT.length());
     }

@@ -147,8 +147,11 @@ public final class Tls {
                                         Path.of(BUNDLES.getFirst()),
                                         "is missing, so no CA is trusted on this machine",
                                         Remedy.shell("apt-get install ca-certificates")
-                                                .comment("set SSL_CERT_FILE to a PEM file of CAs")
-                                                .asAlternative()));
+                                                .or(
+                                                        Remedy.check(
+                                                                "set SSL_CERT_FILE to a PEM file of"
+                                                                        + " CAs, if you have your"
+                                                                        + " own"))));
         return certificates(bundle);
     }
 

@@ -106,6 +106,11 @@ class NotificationsIT {
             assertThat(receiver.await("/hook", QUORUM_LOST, "resolved").path("fingerprint"))
                     .isEqualTo(own.path("fingerprint"));
             receiver.await("/direct", QUORUM_LOST, "resolved");
+            assertThat(receiver.calls("/hook"))
+                    .filteredOn(call ->
+                            !call.body().path("groupKey").asString().endsWith("RepairPaused"))
+                    .filteredOn(call -> call.body().path("status").asString().equals("resolved"))
+                    .hasSize(1);
         }
     }
 
@@ -242,6 +247,38 @@ class NotificationsIT {
         Files.writeString(spec, valid);
         await().atMost(DEADLINE.plusMinutes(1))
                 .until(() -> receiver.alerts("/hook", "QuorateNotMonitored").size() == 2);
+    }
+
+    @Test
+    void maintenanceSendsNothingAndAReplacementIsOneIncident() throws Exception {
+        var cluster = quorate.create("prod", 3, "3.6.16");
+        configure(
+                "notifications: [{webhook: {url: '%s'}}]\nheartbeat: {url: '%s', every: 1s}",
+                receiver.url("/hook"), receiver.url("/ping"));
+        quorate.start("daemon", "run", "--listen", "off");
+        awaitHeartbeat();
+
+        for (String command :
+                List.of(
+                        "backup now --wait",
+                        "member restart prod-1 prod-2 --yes --wait",
+                        "cluster defrag --yes --wait",
+                        "member replace prod-3 --yes --wait",
+                        "restore run --in-place --latest --confirm prod --wait")) {
+            quorate.start((command + " -c prod").split(" ")).await().expect(0);
+        }
+        awaitHeartbeat();
+        assertThat(receiver.calls("/hook")).isEmpty();
+
+        pause();
+        cluster.process("local-1").kill();
+        receiver.await("/hook", "QuorateMemberUnhealthy", "firing");
+        quorate.succeed("member", "replace", "prod-1", "-c", "prod", "--yes");
+        receiver.await("/hook", "QuorateMemberUnhealthy", "resolved");
+
+        assertThat(receiver.calls("/hook"))
+                .extracting(call -> call.body().path("groupKey").asString())
+                .containsExactlyInAnyOrder("prod/RepairPaused", "prod/Members", "prod/Members");
     }
 
     private void awaitHeartbeat() {

@@ -12,8 +12,7 @@ import java.util.regex.Pattern;
 public final class LossAudit {
     private static final Pattern TARGET = Pattern.compile("(?m)^Target +revision (\\d+)");
 
-    private static final Pattern LOSS =
-            Pattern.compile("(?m)^Discards |^Data loss +(?!none)\\S|^Note +Writes .* are lost");
+    private static final Pattern LOSS = Pattern.compile("(?m)^Data loss +(?!none)\\S");
 
     /// Half of the amount by which a restore raises the revision.
     private static final long HALF_BUMP = 500_000_000;

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 ///
 /// After a command succeeds, the operator checks the status again. After a command fails, the
 /// operator follows the error. Of several commands, the operator takes the first that this advice
-/// has not led to before, and never an alternative (`# or ...`).
+/// has not led to before, and never an alternative (`Or:` or `# or ...`).
 final class Operator {
     /// The limit for the commands other than `cluster status`.
     static final int COMMANDS_MAX = 6;
@@ -28,7 +28,8 @@ final class Operator {
     /// The deadline allows for a busy machine.
     static final List<String> STATUS = List.of("cluster", "status", "prod");
 
-    private static final Pattern ADVICE = Pattern.compile("(?m)^(?:next|Next): .*(?:\\n {6}.*)*");
+    private static final Pattern ADVICE =
+            Pattern.compile("(?m)^(?:next|Next): .*(?:\\n(?: {6}|Then: |Or: ).*)*");
     private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^\\s'])+");
     private static final Pattern PROMPT = Pattern.compile("\\[y/N]|Type the cluster name");
     private static final Pattern REPEAT = Pattern.compile("same command|command again");
@@ -136,7 +137,8 @@ final class Operator {
 
     private List<List<String>> commandsIn(String advice, List<String> last) {
         var offered = new ArrayList<List<String>>();
-        for (var line : advice.replaceFirst("^[nN]ext:", "").lines().map(String::strip).toList()) {
+        for (var line :
+                advice.replaceAll("(?m)^([nN]ext|Then):", "").lines().map(String::strip).toList()) {
             if (line.startsWith("quorate cluster status")) {
                 offered.add(STATUS);
             } else if (line.startsWith("mv ")) {

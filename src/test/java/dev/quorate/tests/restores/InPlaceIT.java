@@ -98,7 +98,7 @@ class InPlaceIT {
             watcher = watch(cluster, first, last);
             var undo = quorate.succeed(words("restore undo -c dev --confirm dev -o json"));
 
-            assertThat(undo.err()).contains("Discards   %d revisions".formatted(last - served));
+            assertThat(undo.err()).contains("Data loss  %d revisions".formatted(last - served));
             assertThat(undo.json().path("servedRevision").asLong()).isEqualTo(last + BUMP);
             assertThat(get(cluster, first, "config")).isEqualTo("bad");
             assertCompacted(watcher);

@@ -76,7 +76,7 @@ class OutdatedStateIT {
                 .containsExactly("NoRestorePoint", "DaemonNotRunning");
         assertThat(status.path("lineage")).isEqualTo(lineage);
         assertThat(run("restore undo -c dev --confirm dev").expect(0).err())
-                .contains("Discards   every write since the last restore");
+                .contains("Data loss  every write since the last restore");
         assertThat(get(cluster)).isEqualTo("second");
 
         // Now only the store knows of the three replacements.

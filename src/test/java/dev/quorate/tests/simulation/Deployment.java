@@ -1,5 +1,6 @@
 package dev.quorate.tests.simulation;
 
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.simulation.ModelSite;
@@ -22,12 +23,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /// Five model hosts, a manager with a real state directory, a real backup store and a client.
 final class Deployment implements Site, AutoCloseable {
     static final String CLUSTER = "prod";
+
+    /// Stands for [#root] in expected output, and has its length.
+    static final String SHOWN_ROOT = "/var/lib/quorate";
 
     /// Restores check for several hundred MiB, although the model's files are tiny.
     private static final long MEMORY_BYTES_MIN = 4L << 30;
@@ -48,6 +53,7 @@ final class Deployment implements Site, AutoCloseable {
 
     final ModelApplication application = new ModelApplication(this);
 
+    private final UnaryOperator<String> yaml;
     private boolean wiped;
 
     /// Present if Quorate has not created the cluster.
@@ -72,13 +78,22 @@ final class Deployment implements Site, AutoCloseable {
 
     /// @param hosts changes the model's hosts
     Deployment(long seed, UnaryOperator<HostSpec> hosts) throws IOException {
+        this(seed, hosts, UnaryOperator.identity());
+    }
+
+    /// @param yaml changes the spec, for both the model and Quorate
+    Deployment(long seed, UnaryOperator<HostSpec> hosts, UnaryOperator<String> yaml)
+            throws IOException {
+        this.yaml = yaml;
         Path memory = Path.of("/dev/shm");
         boolean fits =
                 Files.isWritable(memory) && memory.toFile().getUsableSpace() > MEMORY_BYTES_MIN;
+        // The length of the path decides where the output is wrapped.
+        String unique = (fits ? memory : "/tmp") + "/q" + UUID.randomUUID();
         root =
-                fits
-                        ? Files.createTempDirectory(memory, "quorate-model")
-                        : Files.createTempDirectory("quorate-model");
+                Files.createDirectory(
+                        Path.of(unique.substring(0, SHOWN_ROOT.length())),
+                        DurableFiles.OWNER_DIRECTORY);
         random = new SplittableRandom(seed);
         ManagedSpec spec =
                 new SpecReader(store()).readStored("spec", spec()).orThrow().requireManaged();
@@ -127,12 +142,15 @@ final class Deployment implements Site, AutoCloseable {
     /// The ports are never opened, and the data directories are never created.
     @Override
     public String spec() {
-        return new Site.Local(
-                        Path.of(System.getProperty("java.io.tmpdir"))
-                                .resolve(root.getFileName())
-                                .resolve("data"),
-                        IntStream.range(0, 2 * HOSTS.size()).mapToObj(i -> 2401 + i).toList())
-                .spec();
+        return yaml.apply(
+                new Site.Local(
+                                Path.of(System.getProperty("java.io.tmpdir"))
+                                        .resolve(root.getFileName())
+                                        .resolve("data"),
+                                IntStream.range(0, 2 * HOSTS.size())
+                                        .mapToObj(i -> 2401 + i)
+                                        .toList())
+                        .spec());
     }
 
     @Override

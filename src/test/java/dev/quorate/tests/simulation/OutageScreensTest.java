@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /// Compares the status of ten outages with the files in `src/test/outages`. `src/test/run format`
 /// rewrites the files.
@@ -22,18 +24,17 @@ class OutageScreensTest {
 
     @Test
     void memberLostItsData() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.deployment.wipe(2, false);
             story.deployment.pass(5);
 
             expect("lost-data", story);
-            story.day.recover();
         });
     }
 
     @Test
     void hostIsOffAndTheStoreIsGone() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.deployment.manager.startDaemon();
             try (var _ = story.deployment.unmountStore()) {
                 story.deployment.pass(150);
@@ -47,7 +48,7 @@ class OutageScreensTest {
 
     @Test
     void diskIsFull() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.deployment.manager.startDaemon();
             var _ = story.deployment.site.fillDisk(1);
             story.deployment.pass(20);
@@ -58,7 +59,7 @@ class OutageScreensTest {
 
     @Test
     void twoMembersExitedWhileRepairIsPaused() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.deployment.manager.startDaemon();
             story.run("cluster pause --reason audit").expect(0);
             story.deployment.site.kill(1);
@@ -66,26 +67,24 @@ class OutageScreensTest {
             story.deployment.pass(150);
 
             expect("two-exited", story);
-            story.day.recover();
         });
     }
 
     @Test
     void twoMembersLostTheirData() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.deployment.manager.startDaemon();
             story.deployment.wipe(1, false);
             story.deployment.wipe(2, false);
             story.deployment.pass(30);
 
             expect("two-lost", story);
-            story.day.recover();
         });
     }
 
     @Test
     void managerIsOnTheMinoritySideOfAPartition() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.deployment.manager.startDaemon();
             var _ = story.deployment.site.partition(List.of(2, 3));
             var _ = story.deployment.site.hideHost(2);
@@ -98,7 +97,7 @@ class OutageScreensTest {
 
     @Test
     void everythingFailsAtOnce() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.deployment.manager.startDaemon();
             story.deployment.pass(15);
             Directories.delete(story.deployment.store().resolve("prod/snapshots"));
@@ -116,18 +115,18 @@ class OutageScreensTest {
     @Test
     void restoreWasInterrupted() throws IOException {
         Story.play(story -> {
-            String restore = story.backUp();
+            story.backUp();
+            String restore = "restore run --in-place --latest";
             story.deployment.manager.plan(30, ModelProgram::kill);
             story.run(restore).expect(137);
 
             expect("interrupted-restore", story);
-            story.day.recover();
         });
     }
 
     @Test
     void ownerRolledTheDisksBack() throws IOException {
-        Story.play(story -> {
+        onServers(story -> {
             story.adopt();
             Runnable rollBack = story.deployment.site.takeDiskImages();
             story.deployment.pass(60);
@@ -144,7 +143,7 @@ class OutageScreensTest {
         AdoptedStory.play(
                 Installation.KUBEADM,
                 story -> {
-                    story.run("cluster status");
+                    story.manager.startDaemon();
                     story.site.corrupt(3);
                     story.deployment.pass(10);
 
@@ -158,11 +157,60 @@ class OutageScreensTest {
 
     private static void expect(String name, Deployment deployment, CommandRun status)
             throws IOException {
-        String screen = "$ quorate cluster status -c prod\n" + status.out() + status.err();
+        String screen =
+                (status.out() + status.err())
+                        .replace(deployment.root.toString(), Deployment.SHOWN_ROOT)
+                        .replaceAll("paused by \\S+", "paused by root");
+
         Path file = Path.of(System.getProperty("quorate.root"), "src/test/outages", name + ".txt");
         if ("apply".equals(System.getProperty("format"))) {
             Files.writeString(file, screen);
         }
         assertThat(screen).isEqualTo(Files.readString(file));
+        assertThat(screen.lines())
+                .filteredOn(line -> line.startsWith("Next: "))
+                .hasSize(1); // Only the terminal may wrap a command, which must run as printed.
+        assertThat(screen.lines())
+                .allMatch(
+                        line -> line.length() <= COLUMNS_MAX || line.startsWith("Next: quorate "));
+        assertThat(screen.lines().mapToInt(line -> 1 + (line.length() - 1) / COLUMNS_MAX).sum())
+                .isLessThan(LINES_MAX);
+    }
+
+    /// Declares the hosts as servers once the cluster exists, because the check of a new server
+    /// needs real SSH.
+    private static void onServers(Story.Script script) throws IOException {
+        UnaryOperator<String> ownAddresses =
+                yaml -> yaml.replaceAll("(?<line>name: h(\\d).*?)127.0.0.1", "${line}127.0.0.$2");
+        Story.play(
+                new Deployment(1, UnaryOperator.identity(), ownAddresses),
+                story -> {
+                    Path spec =
+                            story.spec(stored ->
+                                    stored.withHosts(
+                                            stored.hosts().stream()
+                                                    .map(OutageScreensTest::asServer)
+                                                    .toList()));
+                    Files.writeString(
+                            story.deployment.home().resolve("clusters/prod/cluster.yaml"),
+                            Files.readString(spec));
+                    story.run("member restart prod-1 prod-2 prod-3").expect(0);
+
+                    // Unlike a real server, the model reports the log of a member that has just
+                    // started.
+                    story.deployment.pass(31);
+                    script.play(story);
+                });
+    }
+
+    private static HostSpec asServer(HostSpec host) {
+        return new HostSpec(
+                host.name(),
+                host.address(),
+                "",
+                false,
+                host.clientPort(),
+                host.peerPort(),
+                Path.of("/var/lib/etcd"));
     }
 }

@@ -146,7 +146,7 @@ final class PartitionDay {
         CommandRun run = day.succeed(command + OVERRIDE + day.identity());
         assertThat(run.err())
                 .containsIgnoringWhitespaces("this causes a split brain")
-                .containsPattern("Data loss|Discards|are\\s+lost");
+                .containsPattern("Data loss  (?!none)");
     }
 
     /// The network heals before the rerun, so the restore itself stops the majority.

@@ -401,7 +401,8 @@ class RecoveryScenariosTest {
             var plan = story.run(restore.replace("restore run", "restore plan")).expect(0);
 
             assertThat(plan.out())
-                    .containsSubsequence("Discards", "stop prod-", "Nothing was changed");
+                    .containsSubsequence(
+                            "Data loss  every write after", "stop prod-", "Nothing was changed");
             assertThat(story.keys()).containsAll(before);
 
             String next = plan.err().replaceFirst("(?s).*next: +quorate ", "").strip();

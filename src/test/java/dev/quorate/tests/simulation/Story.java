@@ -41,7 +41,11 @@ final class Story {
 
     /// Plays a script with encrypted backups and no daemon. A failure includes the transcript.
     static void play(Script script) throws IOException {
-        try (var deployment = new Deployment(1)) {
+        play(new Deployment(1), script);
+    }
+
+    static void play(Deployment deployment, Script script) throws IOException {
+        try (deployment) {
             try (GameDay day = deployment.create(Scenario.setUpOnly(true, false))) {
                 deployment.pass(8);
                 script.play(new Story(deployment, day));

@@ -1,5 +1,6 @@
 package dev.quorate.backup.kubernetes;
 
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 
 /// Confines a failure to the Kubernetes object that caused it. Any client can write a value, so no
@@ -29,8 +30,7 @@ public final class ObjectGuard {
         } catch (RuntimeException | StackOverflowError | OutOfMemoryError | AssertionError odd) {
             // The message may quote the value, which may be secret.
             throw new UnreadableValueException(
-                    "the value is malformed or too complex (%s)"
-                            .formatted(odd.getClass().getSimpleName()));
+                    "the value is malformed or too complex (%s)".formatted(ErrorText.kindOf(odd)));
         }
     }
 }

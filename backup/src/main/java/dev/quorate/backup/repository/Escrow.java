@@ -1,6 +1,7 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -145,7 +146,7 @@ public final class Escrow {
         try (var _ = state.store().mutex(state.key("records/escrow.lock"))) {
             return upload(state, spec, configured, now);
         } catch (IOException | UncheckedIOException | OperatorException failed) {
-            return Optional.of(Objects.toString(failed.getMessage(), failed.toString()));
+            return Optional.of(ErrorText.of(failed));
         }
     }
 

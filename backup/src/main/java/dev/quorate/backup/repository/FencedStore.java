@@ -106,7 +106,9 @@ public record FencedStore(
                         .or(
                                 Subcommand.CLUSTER_TAKE_OVER
                                         .on(cluster)
-                                        .comment("take the backups back")));
+                                        .comment(
+                                                "take the backups back, if no other manager should"
+                                                        + " have them")));
     }
 
     private void requireCurrentManager() throws IOException {

@@ -1,6 +1,7 @@
 package dev.quorate.backup.schedule;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
@@ -141,12 +142,7 @@ public final class ScheduleRunner {
 
     private static OperatorException failed(Throwable problem) {
         return ErrorCode.FAILED.error(
-                problem instanceof Error
-                        ? problem.toString()
-                        : String.valueOf(problem.getMessage()),
-                "Existing backups were not changed.",
-                Remedy.NONE,
-                problem);
+                ErrorText.of(problem), "Existing backups were not changed.", Remedy.NONE, problem);
     }
 
     private JobRun end(

@@ -1,6 +1,7 @@
 package dev.quorate.app;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
-import java.util.Locale;
 import java.util.Objects;
 
 /// Converts any exception into an error that states its cause and a remedy.
@@ -63,7 +63,7 @@ public final class Errors {
                                     .formatted(
                                             file.getFile(),
                                             file.getReason() == null
-                                                    ? words(file.getClass().getSimpleName())
+                                                    ? ErrorText.kindOf(file)
                                                     : file.getReason()),
                             "Completed steps are kept. The remaining steps were not started.",
                             Remedy.check(
@@ -72,7 +72,7 @@ public final class Errors {
                             file);
             case IOException io ->
                     ErrorCode.IO_ERROR.error(
-                            String.valueOf(io.getMessage()),
+                            Objects.toString(io.getMessage(), ErrorText.kindOf(io)),
                             "Completed steps are kept. The remaining steps were not started.",
                             Subcommand.DOCTOR
                                     .run()
@@ -81,10 +81,7 @@ public final class Errors {
                             io);
             default ->
                     ErrorCode.INTERNAL.error(
-                            "%s: %s"
-                                    .formatted(
-                                            problem.getClass().getSimpleName(),
-                                            problem.getMessage()),
+                            "internal error: " + ErrorText.of(problem),
                             "The command may have made changes. Check with 'quorate cluster status"
                                     + " -c NAME'.",
                             Remedy.repeat()
@@ -92,13 +89,5 @@ public final class Errors {
                                     .comment("and report the output as a bug"),
                             problem);
         };
-    }
-
-    /// Converts an exception name to words: `NoSuchFileException` becomes `no such file`.
-    private static String words(String exception) {
-        return exception
-                .replace("Exception", "")
-                .replaceAll("([a-z])([A-Z])", "$1 $2")
-                .toLowerCase(Locale.ROOT);
     }
 }

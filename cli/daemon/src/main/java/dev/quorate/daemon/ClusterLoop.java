@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.Backoff;
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.ReconcileSession;
 
@@ -70,7 +71,7 @@ final class ClusterLoop implements Runnable {
             }
             failed(e.problem(), e);
         } catch (IOException | RuntimeException | Error e) {
-            failed(String.valueOf(e), e);
+            failed(ErrorText.of(e), e);
         }
     }
 

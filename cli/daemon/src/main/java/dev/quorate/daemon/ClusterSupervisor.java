@@ -1,5 +1,6 @@
 package dev.quorate.daemon;
 
+import dev.quorate.ErrorText;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.AutomationService;
@@ -191,7 +192,7 @@ final class ClusterSupervisor implements AutoCloseable {
                 }
                 problems.remove(name);
             } catch (IOException | RuntimeException unreadable) {
-                logUnreadable(name, unreadable.toString());
+                logUnreadable(name, ErrorText.of(unreadable));
             }
         }
         for (var name : List.copyOf(running.keySet())) {
@@ -337,7 +338,7 @@ final class ClusterSupervisor implements AutoCloseable {
         automation.prepareSpool(state);
         var conditions = new ConditionMonitor(state, ConditionMonitor::log);
         // This daemon must know the previous daemon's alerts in order to resolve them.
-        shared.ifPresent(_ -> notifier.update(name, conditions.active()));
+        shared.ifPresent(_ -> notifier.update(state, conditions.active()));
         var collector = metrics.register(state);
         shared.ifPresent(_ -> starting.add(collector));
         var loop =
@@ -362,7 +363,7 @@ final class ClusterSupervisor implements AutoCloseable {
                                 "conditions",
                                 name,
                                 CONDITION_INTERVAL,
-                                () -> check(name, collector, conditions)),
+                                () -> check(state, collector, conditions)),
                         Worker.periodic(
                                 "hashkv",
                                 name,
@@ -373,17 +374,18 @@ final class ClusterSupervisor implements AutoCloseable {
         backups.start(state, collector);
     }
 
-    private void check(String name, ClusterCollector collector, ConditionMonitor monitor) {
+    private void check(
+            StoredClusterState state, ClusterCollector collector, ConditionMonitor monitor) {
         var found = collector.conditions(monitor.active());
         if (found.isPresent() && !closed) {
             var active = monitor.check(found.get(), automation.clock().instant());
             notifier.update(
-                    name,
+                    state,
                     active,
                     active.stream().anyMatch(Condition::needsAttention)
                             ? collector.context()
                             : Optional.empty());
-            heartbeat.checked(name, collector.backupProblem(found.get()));
+            heartbeat.checked(state.name(), collector.backupProblem(found.get()));
         }
     }
 

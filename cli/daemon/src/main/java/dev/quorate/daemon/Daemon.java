@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.DaemonLock;
@@ -106,8 +107,8 @@ public final class Daemon {
                     && refused.code() != ErrorCode.STATE_NOT_AUTHENTIC) {
                 throw refused;
             }
-            if (!lastProblem.equals(problem.toString())) {
-                lastProblem = problem.toString();
+            if (!lastProblem.equals(ErrorText.of(problem))) {
+                lastProblem = ErrorText.of(problem);
                 LOG.atError()
                         .setCause(problem)
                         .log("cannot monitor clusters, retrying: " + lastProblem);

@@ -1,11 +1,13 @@
 package dev.quorate.daemon;
 
 import dev.quorate.Backoff;
-import dev.quorate.app.notify.Alert;
+import dev.quorate.app.notify.ClusterCheck;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.Outbox;
+import dev.quorate.app.notify.PlannedWork;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,12 +17,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /// Sends conditions to the channels while this daemon is active. Each channel has its own thread,
@@ -30,13 +30,6 @@ final class Notifier implements AutoCloseable {
 
     /// Alertmanager forgets its alerts when it restarts.
     private static final Duration RESEND_INTERVAL = Duration.ofSeconds(30);
-
-    /// The time that a consequence has to end after its cause, before it is sent as an incident of
-    /// its own.
-    private static final Duration RECOVERY_TIME = Duration.ofSeconds(30);
-
-    /// When each alert, by its labels, was last a consequence of another.
-    private final Map<Map<String, String>, Instant> consequences = new ConcurrentHashMap<>();
 
     private final DaemonConfig config;
     private final InstantSource clock;
@@ -56,61 +49,32 @@ final class Notifier implements AutoCloseable {
     }
 
     /// Queues the differences from the cluster's previous conditions.
-    void update(String cluster, List<Condition> active) {
-        update(cluster, active, Optional.empty());
+    void update(StoredClusterState state, List<Condition> active) {
+        update(state, active, Optional.empty());
     }
 
-    /// Notifies once for each incident, under the name of its most severe condition.
-    void update(String cluster, List<Condition> active, Optional<Incident.Context> context) {
-        var now = clock.instant();
-        consequences
-                .values()
-                .removeIf(seen -> Duration.between(seen, now).abs().compareTo(RECOVERY_TIME) > 0);
-        var alerts = new ArrayList<Alert>();
-        for (var incident : Incident.of(active, context)) {
-            for (var condition : incident.conditions()) {
-                alerts.add(
-                        Alert.of(
-                                cluster,
-                                condition,
-                                incident,
-                                config.labels(),
-                                config.runbookUrl(),
-                                now));
-                if (incident.isConsequence(condition)) {
-                    consequences.put(alerts.getLast().labels(), now);
-                } else if (condition.reason() == Condition.Reason.ARCHIVE_FAILING) {
-                    // The archiver often notices an outage before the probes have confirmed it.
-                    condition
-                            .since()
-                            .filter(now.minus(RECOVERY_TIME)::isBefore)
-                            .ifPresent(since ->
-                                    consequences.putIfAbsent(alerts.getLast().labels(), since));
-                }
-            }
-        }
-        outboxes.forEach(outbox ->
-                outbox.update(
-                        cluster::equals,
-                        alerts.stream()
-                                // An alert that was sent before its cause was known must not be
-                                // reported as resolved.
-                                .filter(alert ->
-                                        !consequences.containsKey(alert.labels())
-                                                || outbox.isFiring(alert))
-                                .toList(),
-                        now));
+    void update(
+            StoredClusterState state, List<Condition> active, Optional<Incident.Context> context) {
+        Instant now = clock.instant();
+        var check =
+                new ClusterCheck(
+                        state.name(),
+                        Incident.of(active, context),
+                        new PlannedWork(state, now)::explains,
+                        config,
+                        now);
+        outboxes.forEach(outbox -> outbox.update(check));
     }
 
     /// Leaves a cluster's alerts to another daemon.
     void forget(String cluster) {
-        outboxes.forEach(outbox -> outbox.forget(cluster));
+        outboxes.forEach(outbox -> outbox.forget(cluster, clock.instant()));
     }
 
     /// Ends the alerts of all other clusters, which were destroyed or forgotten.
     void retain(Set<String> clusters) {
         var now = clock.instant();
-        outboxes.forEach(outbox -> outbox.update(name -> !clusters.contains(name), List.of(), now));
+        outboxes.forEach(outbox -> outbox.retain(clusters, now));
     }
 
     /// Returns the number of queued notifications by channel name, which need not be unique.
@@ -119,7 +83,7 @@ final class Notifier implements AutoCloseable {
                 .collect(
                         Collectors.toMap(
                                 each -> each.channel().name(),
-                                each -> each.pending().size(),
+                                each -> each.notifications().size(),
                                 Integer::sum));
     }
 

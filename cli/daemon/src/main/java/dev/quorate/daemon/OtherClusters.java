@@ -42,7 +42,7 @@ final class OtherClusters implements AutoCloseable {
         upload(state);
         if (unmonitored.remove(state.name()) != null) {
             metrics.unregister(state.name());
-            notifier.update(state.name(), ActiveConditions.read(state));
+            notifier.update(state, ActiveConditions.read(state));
         }
         notifier.forget(state.name());
     }
@@ -64,7 +64,7 @@ final class OtherClusters implements AutoCloseable {
         collector.failed(obstacle.get());
         collector
                 .conditions(ActiveConditions.read(state))
-                .ifPresent(found -> notifier.update(state.name(), found));
+                .ifPresent(found -> notifier.update(state, found));
     }
 
     Set<String> unmonitored() {

@@ -1,5 +1,6 @@
 package dev.quorate.web;
 
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.ErrorResult;
@@ -100,7 +101,7 @@ public final class WebServer implements AutoCloseable {
                         .connectionHandler(connections::admit)
                         .requestHandler(this::handle)
                         .exceptionHandler(problem ->
-                                LOG.atDebug().log("connection ended: {}", problem.toString()));
+                                LOG.atDebug().log("connection ended: {}", ErrorText.of(problem)));
         try {
             join(server.listen(SocketAddress.inetSocketAddress(address)));
         } catch (CompletionException failed) {
@@ -241,7 +242,7 @@ public final class WebServer implements AutoCloseable {
     private static void logFailure(Request request, Throwable problem) {
         LOG.atWarn()
                 .setCause(problem)
-                .log("cannot serve {}: {}", Text.printable(request.path()), problem.toString());
+                .log("cannot serve {}: {}", Text.printable(request.path()), ErrorText.of(problem));
     }
 
     private static Response error(Request request, OperatorException error) {

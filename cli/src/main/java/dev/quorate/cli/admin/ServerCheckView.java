@@ -12,7 +12,7 @@ record ServerCheckView(Terminal terminal, Format format) {
     void print(ServerCheck.Report report) {
         var table =
                 new Table("HOST", "CHECK", "STATUS", "VALUE", "EXPECTED").fitting(format, "VALUE");
-        for (var item : report.items()) {
+        for (var item : format == Format.WIDE ? report.items() : report.grouped()) {
             var result = item.result();
             table.row(
                     item.host(),
@@ -23,7 +23,7 @@ record ServerCheckView(Terminal terminal, Format format) {
         }
         terminal.data(table);
         terminal.data("");
-        for (var item : report.items()) {
+        for (var item : report.grouped()) {
             if (item.result().verdict() != CheckStatus.OK) {
                 terminal.data(Text.printable(item.describe()));
                 item.result()

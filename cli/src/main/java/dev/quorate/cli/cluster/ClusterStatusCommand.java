@@ -2,6 +2,7 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Incident;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.MemberTable;
@@ -18,14 +19,18 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /// Implements `cluster status`.
 @Command(
         name = "status",
         description = {
             "Show the health, quorum, backups and members of a cluster",
-            "Works without quorum and does not contact the backup store. Use -o wide for IDs, Raft"
-                    + " indexes and the certificate expiry.",
+            "Works without quorum and does not contact the backup store. An outage is shortened to"
+                + " one screen, with the next step for its worst cause. Use -o wide for the full"
+                + " text, the steps for the other causes, IDs, Raft indexes and the certificate"
+                + " expiry.",
             "The exit code follows the verdict: 0 HEALTHY, 3 DEGRADED, 4 CRITICAL (quorum is lost,"
                 + " etcd rejects writes, a certificate is outside its validity, or the RPO or RTO"
                 + " objective is missed), 10 UNKNOWN (no member responds or all refuse access)."
@@ -33,6 +38,9 @@ import java.time.Duration;
         },
         footer = {"  quorate cluster status -c prod", "  quorate cluster status -c prod -o json"})
 public final class ClusterStatusCommand extends BaseCommand {
+    /// A terminal of 24 lines also shows the prompt.
+    private static final int ROWS = 23;
+
     @Option(
             names = "--deadline",
             paramLabel = "DURATION",
@@ -59,11 +67,33 @@ public final class ClusterStatusCommand extends BaseCommand {
     /// Prints a status as text.
     public static void print(
             Terminal terminal, Environment environment, ClusterStatus status, Format format) {
+        List<String> table = MemberTable.lines(status.members(), format);
+        var advice = new ArrayList<>(MemberTable.notes(status.members(), format));
+        if (status.next().isPresent()) {
+            advice.add("");
+            advice.addAll(terminal.nextSteps(status.next().get()));
+        }
+        int height = ROWS - 1 - StatusScreen.heightOf(table) - StatusScreen.heightOf(advice);
+
         new StatusView(status, format == Format.WIDE, StatusView.useColor(environment))
-                .lines()
+                .lines(height)
                 .forEach(terminal::data);
         terminal.data("");
-        MemberTable.print(terminal, status.members(), format);
-        status.next().ifPresent(terminal::nextAfterStatus);
+        table.forEach(terminal::data);
+        advice.forEach(terminal::note);
+        if (format == Format.WIDE) {
+            printOtherRemedies(terminal, status);
+        }
+    }
+
+    private static void printOtherRemedies(Terminal terminal, ClusterStatus status) {
+        for (Incident incident : status.incidents()) {
+            if (incident.next().isPresent() && !incident.next().equals(status.next())) {
+                terminal.note(
+                        "\nAfter that, for %s:"
+                                .formatted(incident.faults().getFirst().reason().text()));
+                terminal.nextSteps(incident.next().get()).forEach(terminal::note);
+            }
+        }
     }
 }

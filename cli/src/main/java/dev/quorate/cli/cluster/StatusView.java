@@ -3,10 +3,14 @@ package dev.quorate.cli.cluster;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.DaemonDecision;
+import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.cli.cluster.StatusScreen.Rank;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.drill.RestoreReadiness;
@@ -19,10 +23,9 @@ import java.util.stream.Collectors;
 
 /// Formats the summary that `cluster status` prints above the member table.
 ///
-/// @param wide whether to add the cluster ID and the certificate expiry
+/// @param wide whether to show every line in full, with the cluster ID and the certificate expiry
 /// @param color whether to color the verdict with ANSI escape codes
 record StatusView(ClusterStatus status, boolean wide, boolean color) {
-    private static final int LABEL_WIDTH = 11;
 
     /// Returns whether output may be colored. See https://no-color.org.
     static boolean useColor(Environment environment) {
@@ -32,43 +35,88 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 && !"dumb".equals(variables.get("TERM"));
     }
 
-    List<String> lines() {
-        var recovery = status.protection();
-        var lines = new ArrayList<String>();
-        add(
-                lines,
+    /// @param height the rows that the summary may use during an outage
+    List<String> lines(int height) {
+        var screen = new StatusScreen();
+        String id = wide && !status.clusterId().isEmpty() ? ", ID " + status.clusterId() : "";
+        screen.add(
+                Rank.ESSENTIAL,
                 "Cluster",
                 "%s (etcd %s, %s%s)"
-                        .formatted(
-                                status.name(),
-                                status.etcdVersion(),
-                                status.mode(),
-                                wide && !status.clusterId().isEmpty()
-                                        ? ", ID " + status.clusterId()
-                                        : ""));
-        add(lines, "Status", verdict());
-        if (color) {
-            // Added after wrapping, because escape codes take no space on the screen.
-            lines.set(
-                    1,
-                    lines.get(1)
-                            .replaceFirst(
-                                    status.health().name(),
-                                    "\033[1;%dm$0\033[0m".formatted(ansiColor())));
+                        .formatted(status.name(), status.etcdVersion(), status.mode(), id));
+        addVerdict(screen);
+        screen.add(Rank.ESSENTIAL, "Quorum", quorum());
+        screen.add(Rank.NOTE, "Database", database());
+        addProtection(screen);
+        addAutomation(screen);
+        addWarnings(screen);
+        List<String> lines =
+                wide || status.health() == Health.HEALTHY
+                        ? screen.complete()
+                        : screen.fitted(height);
+        if (!color) {
+            return lines;
         }
-        status.incidents().stream()
-                .flatMap(each -> each.impact().stream())
-                .forEach(text -> add(lines, "Impact", text));
-        add(lines, "Quorum", quorum());
-        add(lines, "Database", database());
-        add(lines, "Backups", backups(status.backup(), recovery));
+        // Added after wrapping, because escape codes take no space on the screen.
+        return lines.stream()
+                .map(line ->
+                        line.replaceFirst(
+                                "^(Status +)([A-Z]+)",
+                                "$1\033[1;%dm$2\033[0m".formatted(ansiColor())))
+                .toList();
+    }
+
+    private void addVerdict(StatusScreen screen) {
+        List<Incident> incidents =
+                status.incidents().stream()
+                        .filter(incident -> incident.first().affectsHealth())
+                        .toList();
+        if (incidents.isEmpty()) {
+            screen.add(Rank.ESSENTIAL, "Status", status.health().name());
+            return;
+        }
+        Incident worst = incidents.getFirst();
+        List<String> risk =
+                worst.conditions().stream()
+                        .filter(each -> each.reason() == Reason.NO_FAILURE_TOLERANCE)
+                        .map(Condition::message)
+                        .filter(worst.effects()::contains)
+                        .toList();
+        screen.add(
+                Rank.ESSENTIAL,
+                "Status",
+                status.health()
+                        + ": "
+                        + worst.causes().getFirst()
+                        + (risk.isEmpty() ? "" : "; " + risk.getFirst()));
+        Reason verdict = worst.faults().getFirst().reason();
+        String label =
+                verdict == Reason.QUORUM_LOST || verdict == Reason.UNREACHABLE ? "Cause" : "Also";
+        worst.causes().stream().skip(1).forEach(cause -> screen.addBrief(Rank.CAUSE, label, cause));
+        incidents.stream()
+                .skip(1)
+                .flatMap(incident -> incident.causes().stream())
+                .forEach(cause -> screen.addBrief(Rank.CAUSE, "Also", cause));
+
+        var impact = new ArrayList<String>();
+        incidents.forEach(incident -> incident.impact().ifPresent(impact::add));
+        incidents.forEach(incident -> impact.addAll(incident.effects()));
+        impact.removeAll(risk);
+        if (!impact.isEmpty()) {
+            screen.add(Rank.ESSENTIAL, "Impact", String.join("; ", impact));
+        }
+    }
+
+    private void addProtection(StatusScreen screen) {
+        BackupStatus recovery = status.protection();
+        screen.add(Rank.NOTE, "Backups", backups(status.backup(), recovery));
         if (status.backup().store().startsWith("s3:")) {
-            add(lines, "Bucket", status.backup().protection());
+            screen.add(Rank.BACKGROUND, "Bucket", status.backup().protection());
         }
         recovery.secondary()
                 .ifPresent(copy ->
-                        add(
-                                lines,
+                        screen.add(
+                                Rank.NOTE,
                                 "Secondary",
                                 "%s/%s; %s"
                                         .formatted(
@@ -77,19 +125,25 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                                 copy.currentAsOf().isPresent()
                                                         ? Text.age(copy.lagSeconds()) + " behind"
                                                         : "no complete copy yet")));
-        add(lines, "Recovery", recovery(recovery));
-        add(lines, "Preflight", readiness(recovery));
-        archiving(recovery).ifPresent(text -> add(lines, "Archiving", text));
+        screen.add(Rank.CONTEXT, "Recovery", recovery(recovery));
+        screen.add(
+                recovery.readiness().isEmpty() ? Rank.BACKGROUND : Rank.NOTE,
+                "Preflight",
+                readiness(recovery));
+        archiving(recovery).ifPresent(text -> screen.add(Rank.NOTE, "Archiving", text));
         if (wide) {
-            add(
-                    lines,
+            screen.add(
+                    Rank.BACKGROUND,
                     "Certs",
                     "earliest expiry " + status.certs().earliestExpiry().orElse("unknown"));
         }
+    }
+
+    private void addAutomation(StatusScreen screen) {
         status.operation()
                 .ifPresent(operation ->
-                        add(
-                                lines,
+                        screen.add(
+                                Rank.ESSENTIAL,
                                 "Operation",
                                 "%s, started by %s at %s"
                                         .formatted(
@@ -99,32 +153,21 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         status.automation()
                 .daemonPid()
                 .ifPresent(pid ->
-                        add(lines, "Daemon", "running (pid %d)%s".formatted(pid, decisions())));
-        for (var incident : status.incidents()) {
+                        screen.add(
+                                Rank.CONTEXT,
+                                "Daemon",
+                                "running (pid %d)%s".formatted(pid, decisions())));
+    }
+
+    private void addWarnings(StatusScreen screen) {
+        for (Incident incident : status.incidents()) {
             if (!incident.first().affectsHealth()) {
-                add(
-                        lines,
+                screen.addBrief(
+                        Rank.CONTEXT,
                         incident.first().needsAttention() ? "Warning" : "Note",
                         incident.summary());
             }
         }
-        return lines;
-    }
-
-    private static void add(List<String> lines, String label, String text) {
-        lines.addAll(
-                Text.wrapped(
-                        label + " ".repeat(LABEL_WIDTH - label.length()) + Text.printable(text),
-                        " ".repeat(LABEL_WIDTH)));
-    }
-
-    private String verdict() {
-        var causes =
-                status.incidents().stream()
-                        .filter(incident -> incident.first().affectsHealth())
-                        .map(Incident::summary)
-                        .toList();
-        return status.health() + (causes.isEmpty() ? "" : ": " + String.join("; ", causes));
     }
 
     private int ansiColor() {
@@ -218,7 +261,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
 
     private static String readiness(BackupStatus recovery) {
         if (recovery.readiness().isEmpty()) {
-            return "restore in place: not checked yet; a drill checks it";
+            return "restore in place: not checked yet; the next drill checks it";
         }
         RestoreReadiness last = recovery.readiness().get();
         return "restore in place: %s (checked %s)%s"

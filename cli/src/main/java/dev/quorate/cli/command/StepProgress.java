@@ -14,27 +14,37 @@ import java.util.Optional;
 /// Prints one line for each finished step of an operation, and announces steps that are slow.
 final class StepProgress implements OperationListener {
 
+    /// A log has one line for each step, unless a step or a wait takes this long.
+    private static final Duration LOG_DELAY = Duration.ofSeconds(30);
+
     private final Terminal terminal;
+    private final boolean watched;
     private final boolean verbose;
     private String lastFailure = "";
     private @Nullable SlowTaskNotice notice;
 
     /// Creates a listener that adds each step's reason and duration if `verbose` is set.
-    StepProgress(Terminal terminal, boolean verbose) {
+    ///
+    /// @param interactive whether the output goes to a terminal
+    StepProgress(Terminal terminal, boolean verbose, boolean interactive) {
+        this.watched = interactive || verbose;
         this.terminal = terminal;
         this.verbose = verbose;
     }
 
     @Override
     public void began(Proceed step) {
-        notice = SlowTaskNotice.of(terminal, "In progress: " + step.step().summary());
+        finished();
+        String text = "In progress: " + step.step().summary();
+        notice =
+                watched
+                        ? SlowTaskNotice.of(terminal, text)
+                        : SlowTaskNotice.of(terminal, text, LOG_DELAY);
     }
 
     @Override
     public void ended(Proceed step, Outcome outcome, String problem, Duration took) {
-        if (notice != null) {
-            notice.close();
-        }
+        finished();
 
         if (outcome == Outcome.DONE) {
             lastFailure = "";
@@ -60,7 +70,20 @@ final class StepProgress implements OperationListener {
 
     @Override
     public void waiting(String reason) {
+        finished();
         // Other reasons may start with a member's name, which must keep its case.
-        terminal.note("  … " + reason.replaceFirst("^waiting", "Waiting"));
+        String text = reason.replaceFirst("^waiting", "Waiting");
+        if (watched) {
+            terminal.note("  … " + text);
+        } else {
+            notice = SlowTaskNotice.of(terminal, text, LOG_DELAY);
+        }
+    }
+
+    @Override
+    public void finished() {
+        if (notice != null) {
+            notice.close();
+        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
@@ -135,7 +136,7 @@ public final class Terminal implements ProgressListener {
     /// Prints a line on standard error.
     @Override
     public void note(String line) {
-        err.println(line);
+        err.println(ErrorText.plain(line));
         err.flush();
     }
 
@@ -152,10 +153,17 @@ public final class Terminal implements ProgressListener {
         }
     }
 
+    /// Returns a remedy as the lines below a status screen, in which each step has a label.
+    public List<String> nextSteps(Remedy remedy) {
+        return NextSteps.lines(
+                new CommandSuggester(commandLine, environment).renderer().render(remedy));
+    }
+
     /// Prints the remedy below a status screen.
     public void nextAfterStatus(Remedy remedy) {
         if (!remedy.isEmpty()) {
-            note("\nNext: " + rendered(remedy).replace("\n", "\n      "));
+            note("");
+            nextSteps(remedy).forEach(this::note);
         }
     }
 
@@ -183,7 +191,8 @@ public final class Terminal implements ProgressListener {
     @Override
     public OperationListener steps() {
         var verbose = commandLine.getCommandSpec().findOption("--verbose");
-        return new StepProgress(this, verbose != null && verbose.<Boolean>getValue());
+        return new StepProgress(
+                this, verbose != null && verbose.<Boolean>getValue(), environment.terminal());
     }
 
     @Override
@@ -191,11 +200,12 @@ public final class Terminal implements ProgressListener {
         String again = rendered(Remedy.repeat());
         return ShutdownHook.of(() -> {
             if (environment.terminal()) {
+                // The terminal has echoed ^C on this line.
                 note("");
-                note("error: interrupted");
-                note("       " + state);
-                report(Kind.NEXT, again);
             }
+            note("error: interrupted");
+            note("       " + state);
+            report(Kind.NEXT, again);
         });
     }
 

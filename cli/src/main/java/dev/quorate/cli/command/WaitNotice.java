@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashSet;
 
 /// Says what the process is [Waiting] for whenever a command has printed nothing for some seconds.
 public final class WaitNotice {
@@ -16,6 +17,9 @@ public final class WaitNotice {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(7);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /// A shorter call is not why the command is slow.
+    private static final Duration WAIT_MIN = Duration.ofSeconds(2);
 
     private volatile Stopwatch silence = Stopwatch.start();
     private volatile String announced = "";
@@ -39,26 +43,30 @@ public final class WaitNotice {
     ///
     /// @param terminal whether a progress bar may be on the current line
     public void start(PrintWriter err, boolean terminal) {
-        Thread.ofPlatform()
-                .daemon()
-                .name("wait-notice")
-                .start(() -> {
-                    while (true) {
-                        String before = Waiting.oldest().orElse("");
-                        Deadline.park(POLL_INTERVAL);
-                        var subject = Waiting.oldest().orElse(announced);
-                        // A call that ends within one interval is not why the command is slow.
-                        if (silence.reached(SILENCE_MAX)
-                                && subject.equals(before)
-                                && !subject.equals(announced)) {
-                            err.println(
-                                    (terminal ? "\r\033[K" : "")
-                                            + "  … Waiting for "
-                                            + Text.printable(subject));
-                            err.flush();
-                            announced = subject;
-                        }
-                    }
-                });
+        Thread.ofPlatform().daemon().name("wait-notice").start(() -> announce(err, terminal));
+    }
+
+    private void announce(PrintWriter err, boolean terminal) {
+        var logged = new HashSet<String>();
+        String subject = "";
+        Stopwatch waited = Stopwatch.start();
+        while (true) {
+            Deadline.park(POLL_INTERVAL);
+            String oldest = Waiting.oldest().orElse("");
+            if (!oldest.equals(subject)) {
+                subject = oldest;
+                waited = Stopwatch.start();
+            }
+            boolean stuck =
+                    !subject.isEmpty() && waited.reached(WAIT_MIN) && silence.reached(SILENCE_MAX);
+            if (stuck && !subject.equals(announced) && (terminal || logged.add(subject))) {
+                err.println(
+                        (terminal ? "\r\033[K" : "")
+                                + "  … Waiting for "
+                                + Text.printable(subject));
+                err.flush();
+                announced = subject;
+            }
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.output;
 
+import dev.quorate.ErrorText;
 import dev.quorate.MonotonicClock;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
@@ -8,7 +9,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 
 /// Shows the progress of a transfer on standard error after it has run for two seconds. Draws a bar
-/// on a terminal, and otherwise prints a line every two seconds.
+/// on a terminal, and otherwise prints one line for each transfer.
 public final class Progress implements ProgressListener.Transfer {
     private static final long LINE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long BAR_NANOS = Duration.ofMillis(200).toNanos();
@@ -25,6 +26,7 @@ public final class Progress implements ProgressListener.Transfer {
     private long begunAt;
     private long shownAt;
     private boolean drawn;
+    private boolean announced;
 
     public Progress(PrintWriter err, boolean terminal) {
         this(err, terminal, MonotonicClock.SYSTEM);
@@ -41,6 +43,7 @@ public final class Progress implements ProgressListener.Transfer {
 
     @Override
     public void started(String next, long bytes) {
+        announced = announced && next.equals(label);
         label = next;
         total = bytes;
         done = 0;
@@ -57,7 +60,7 @@ public final class Progress implements ProgressListener.Transfer {
     @Override
     public void report(Kind kind, String message) {
         close();
-        err.println(format(kind, message));
+        err.println(format(kind, ErrorText.plain(message)));
         err.flush();
     }
 
@@ -85,8 +88,9 @@ public final class Progress implements ProgressListener.Transfer {
         if (terminal) {
             err.print(ERASE_LINE + bar() + line(now));
             drawn = true;
-        } else {
-            err.println("  … " + line(now));
+        } else if (!announced) {
+            err.println("  … " + label + (total > 0 ? " (%s)".formatted(Text.size(total)) : ""));
+            announced = true;
         }
         err.flush();
     }

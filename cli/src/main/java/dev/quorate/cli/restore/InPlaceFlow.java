@@ -93,9 +93,24 @@ final class InPlaceFlow extends InPlaceOptions {
                         .formatted(Text.count(plan.steps().size(), "step")));
     }
 
-    private static List<String> lines(InPlacePlan plan) {
+    private static List<String> dataLoss(InPlacePlan plan) {
+        var losses = new ArrayList<String>();
+        plan.discards().ifPresent(lost -> losses.add(lost.description()));
+        plan.restore().ifPresent(restore -> losses.add("so far: " + RestoreView.loss(restore)));
+        losses.addAll(plan.sourceLacks());
+        if (losses.isEmpty()) {
+            losses.add("none known");
+        }
         var lines = new ArrayList<String>();
+        losses.forEach(
+                loss -> lines.add(field(lines.isEmpty() ? RestoreView.DATA_LOSS : "", loss)));
+        return lines;
+    }
+
+    private static List<String> lines(InPlacePlan plan) {
+        var lines = new ArrayList<>(dataLoss(plan));
         if (!plan.sources().isEmpty()) {
+            lines.add("");
             var table = new Table("SOURCE", "LOCATION", "REVISION", "VERDICT", "NOTE");
             plan.sources()
                     .forEach(source ->
@@ -119,7 +134,7 @@ final class InPlaceFlow extends InPlaceOptions {
         }
         plan.restore()
                 .ifPresentOrElse(
-                        restore -> RestoreView.plan(restore).forEach(lines::add),
+                        restore -> RestoreView.planAfterLoss(restore).forEach(lines::add),
                         () ->
                                 lines.add(
                                         field(
@@ -135,7 +150,7 @@ final class InPlaceFlow extends InPlaceOptions {
         if (plan.restore().isEmpty()) {
             plan.estimate().ifPresent(estimate -> lines.add(RestoreView.estimate(estimate, true)));
         }
-        plan.discards().ifPresent(lost -> lines.add(field("Discards", lost.description())));
+
         plan.notes().forEach(note -> lines.add(field("Note", note)));
         lines.add(
                 field(

@@ -18,9 +18,25 @@ import java.util.stream.Collectors;
 
 /// Formats restore plans and results as text.
 final class RestoreView {
+    static final String DATA_LOSS = "Data loss";
+
     private RestoreView() {}
 
     static List<String> plan(RestorePreview.Reachable preview) {
+        var lines = new ArrayList<String>();
+        lines.add(field(DATA_LOSS, loss(preview)));
+        lines.addAll(planAfterLoss(preview));
+        return lines;
+    }
+
+    static String loss(RestorePreview.Reachable preview) {
+        if (preview.inputs().plan().point().lineage().imported()) {
+            return "all changes made after the snapshot was taken";
+        }
+        return preview.lost().text();
+    }
+
+    static List<String> planAfterLoss(RestorePreview.Reachable preview) {
         var point = preview.inputs().plan().point();
 
         var lines = new ArrayList<String>();
@@ -35,12 +51,7 @@ final class RestoreView {
                 .map(RestoreView::contents)
                 .or(() -> preview.inputs().inspectionSkipped().map(InspectionSkipped::text))
                 .ifPresent(text -> lines.add(field("Contents", text)));
-        lines.add(
-                field(
-                        "Data loss",
-                        point.lineage().imported()
-                                ? "all changes made after the snapshot was taken"
-                                : preview.lost().text()));
+
         lines.add(
                 field(
                         "Result",

@@ -34,7 +34,7 @@ class ProgressTest {
     }
 
     @Test
-    void printsALineEveryTwoSecondsWithoutATerminal() {
+    void printsOneLineWithoutATerminal() {
         try (var progress = progress(false)) {
             progress.started("storing", 10 * MIB);
             for (int second = 1; second <= 5; second++) {
@@ -43,10 +43,7 @@ class ProgressTest {
             }
         }
 
-        assertThat(err.toString().lines())
-                .containsExactly(
-                        "  … storing: 20% of 10 MiB, 1 MiB/s",
-                        "  … storing: 40% of 10 MiB, 1 MiB/s");
+        assertThat(err.toString().lines()).containsExactly("  … storing (10 MiB)");
     }
 
     @Test
@@ -75,12 +72,12 @@ class ProgressTest {
 
     @Test
     void showsBytesTransferredWhenTotalIsUnknown() {
-        try (var progress = progress(false)) {
+        try (var progress = progress(true)) {
             progress.started("streaming", 0);
             millisPass(4000);
             progress.transferred(8 * MIB);
         }
 
-        assertThat(err.toString().strip()).isEqualTo("… streaming: 8 MiB, 2 MiB/s");
+        assertThat(err.toString().strip()).contains("streaming: 8 MiB, 2 MiB/s");
     }
 }

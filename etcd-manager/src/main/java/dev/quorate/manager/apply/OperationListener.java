@@ -34,4 +34,7 @@ public interface OperationListener {
             public void waiting(String reason) {}
         };
     }
+
+    /// Reports that the last step or wait is over, however the operation has ended.
+    default void finished() {}
 }

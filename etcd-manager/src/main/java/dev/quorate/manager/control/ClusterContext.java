@@ -558,7 +558,9 @@ public record ClusterContext(
         ClusterRecord.InPlace last = record.inPlace().orElseThrow();
         Remedy recover = Subcommand.DR_RECOVER_QUORUM.on(record.name());
         Remedy undo =
-                Subcommand.RESTORE_UNDO.on(record.name()).comment("return to the state before it");
+                Subcommand.RESTORE_UNDO
+                        .on(record.name())
+                        .comment("return to the state before it, if the restore is not wanted");
         // Only the hosts know of this restore, so there is no command to run again.
         if (last.request().equals(ClusterRecord.Request.UNKNOWN)) {
             return record.external() ? undo : recover.comment("resume it").or(undo);
@@ -611,7 +613,12 @@ public record ClusterContext(
                                                 .on(name())
                                                 .comment("to keep the cluster"))
                         : resume.comment("resume it")
-                                .or(Subcommand.CLUSTER_DESTROY.on(name()).comment("abandon it")));
+                                .or(
+                                        Subcommand.CLUSTER_DESTROY
+                                                .on(name())
+                                                .comment(
+                                                        "abandon it, if the cluster is not"
+                                                                + " wanted")));
     }
 
     static void mergeAppliedIndexes(Map<MemberId, Long> indexes, ClusterView view) {

@@ -173,6 +173,8 @@ final class OperationRunner {
             return run(journal, recall, deadline, steps);
         } catch (OperatorException failed) {
             throw after(steps, failed);
+        } finally {
+            listener.finished();
         }
     }
 

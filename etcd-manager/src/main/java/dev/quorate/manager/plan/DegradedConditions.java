@@ -308,8 +308,9 @@ record DegradedConditions(PlanContext context) {
                 Subcommand.MEMBER_RESTART
                         .on(cluster)
                         .with(member)
-                        .comment("change the spec to match")
-                        .asAlternative();
+                        .or(
+                                Remedy.check(
+                                        "change the spec to match, if the difference is intended"));
         if (other.isPresent()) {
             // A spec with an older version may come from an outdated state, so never advise a
             // downgrade.

@@ -92,7 +92,10 @@ record QuorumLossDiagnosis(PlanContext context) {
                     .on(cluster)
                     .then(Subcommand.MEMBER_LOGS.on(cluster).with("MEMBER"));
         }
-        return Subcommand.DOCTOR.on(cluster).then(recoverQuorum().comment("if the hosts are lost"));
+        return Subcommand.DOCTOR
+                .on(cluster)
+                .comment("checks SSH and the network")
+                .then(recoverQuorum().comment("only if the hosts are lost for good"));
     }
 
     private static String named(HostView host) {
@@ -130,8 +133,14 @@ record QuorumLossDiagnosis(PlanContext context) {
                                         : "; the data of %s is missing"
                                                 .formatted(String.join(", ", gone)),
                                 others),
-                Remedy.check("recover the hosts of the missing members with their data")
-                        .then(recoverQuorum().comment("if they cannot be recovered"))
-                        .or(RestoreSuggestion.latest(spec).comment("restore into a new cluster")));
+                Remedy.check(
+                                "check whether the missing data still exists, as on an unmounted"
+                                        + " volume, and put it back")
+                        .then(recoverQuorum().comment("if it is gone; shows the loss and asks"))
+                        .or(
+                                RestoreSuggestion.latest(spec)
+                                        .comment(
+                                                "restore into a new cluster, if this one must stay"
+                                                        + " untouched")));
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.manager.release;
 
+import dev.quorate.ErrorText;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.io.IOException;
@@ -60,7 +61,7 @@ public final class VersionProbe {
                                             directory.resolve(binary.fileName()), found, wanted));
                 }
             } catch (IOException e) {
-                return Optional.of(IoErrorText.of(e));
+                return Optional.of(ErrorText.of(e));
             }
         }
         return Optional.empty();

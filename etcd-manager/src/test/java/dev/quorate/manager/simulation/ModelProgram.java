@@ -154,4 +154,10 @@ public final class ModelProgram {
     public Clock clock() {
         return new ModelClock(world, process);
     }
+
+    /// Waits for exactly this time, whereas the clock prolongs a pause while nothing happens.
+    public void sleep(Duration time) {
+        process.rest(time.toNanos(), time.toNanos());
+        process.enter();
+    }
 }

@@ -183,6 +183,9 @@ final class World {
 
     /// Resolves a host in the spec to a machine, by its data directory.
     Machine machine(HostSpec host) {
+        if (!host.local()) {
+            return machine(host.name());
+        }
         return machines.stream()
                 .filter(at -> at.spec().localDataDir().equals(host.localDataDir()))
                 .findFirst()

@@ -2,6 +2,7 @@ package dev.quorate.restore.kubeadm;
 
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
@@ -339,7 +340,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
             return status == 200 ? "" : "/readyz returns HTTP status " + status;
         } catch (IOException failed) {
             return "the node has no kubectl, and this machine cannot reach %s: %s"
-                    .formatted(server, failed);
+                    .formatted(server, ErrorText.of(failed));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.backup.store.fs;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 
@@ -34,8 +35,10 @@ final class DirectoryFailures {
                     "permission denied: %s".formatted(e.getMessage()),
                     Remedy.shell("chown -R")
                             .with(System.getProperty("user.name"), root)
-                            .comment("give this user access in another way")
-                            .asAlternative(),
+                            .or(
+                                    Remedy.check(
+                                            "give this user access in another way, if others use"
+                                                    + " the directory")),
                     e);
         }
         if (reason.contains("No space left") || reason.contains("quota exceeded")) {
@@ -137,7 +140,7 @@ final class DirectoryFailures {
                         .or(
                                 Remedy.check(
                                         "choose a directory on another file system, or an s3://"
-                                                + " store")),
+                                                + " store, if that is impossible")),
                 cause);
     }
 
@@ -154,6 +157,6 @@ final class DirectoryFailures {
     }
 
     private static String describe(IOException e) {
-        return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+        return e.getMessage() == null ? ErrorText.kindOf(e) : e.getMessage();
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.backup.store.s3;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -547,7 +548,7 @@ final class S3Failures {
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        return truncate(root.getClass().getSimpleName() + ": " + root.getMessage());
+        return truncate(ErrorText.of(root));
     }
 
     private static String truncate(String text) {

@@ -2,6 +2,7 @@ package dev.quorate.app.automation;
 
 import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
@@ -369,7 +370,7 @@ public record AutomationService(
         } catch (IOException | RuntimeException e) {
             LOG.atWarn()
                     .addKeyValue("cluster", state.name())
-                    .log("cannot rotate member logs: {}", String.valueOf(e));
+                    .log("cannot rotate member logs: {}", ErrorText.of(e));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.app.host;
 
+import dev.quorate.ErrorText;
 import dev.quorate.Remedy;
 
 /// The result of one check of a machine.
@@ -9,6 +10,10 @@ import dev.quorate.Remedy;
 /// @param remedy the fix; empty if the check passed
 public record CheckResult(
         String check, CheckStatus verdict, String value, String limit, Remedy remedy) {
+    public CheckResult {
+        value = ErrorText.plain(value);
+    }
+
     public static CheckResult ok(String check, String value, String limit) {
         return new CheckResult(check, CheckStatus.OK, value, limit, Remedy.NONE);
     }

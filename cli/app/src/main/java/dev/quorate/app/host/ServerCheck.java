@@ -25,14 +25,19 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Checks whether the servers of a spec can run members. Makes no lasting changes.
 public record ServerCheck(Clusters clusters, EtcdInstaller installer, Servers servers) {
+    /// Two hosts with the same finding rarely have the same latency or free space.
+    private static final String MEASUREMENT = "[\\d.]+ ?(m?s|[KMGT]iB)\\b";
+
     private static final int THREADS_MAX = 32;
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(20);
 
@@ -52,6 +57,46 @@ public record ServerCheck(Clusters clusters, EtcdInstaller installer, Servers se
 
     /// The results of all checks, and the worst status among them.
     public record Report(List<Item> items, CheckStatus verdict) {
+        /// Returns one item for all hosts that have the same result, with the remedies of each. A
+        /// passed check has no finding, so its values may differ.
+        public List<Item> grouped() {
+            var groups = new LinkedHashMap<List<Object>, List<Item>>();
+            for (Item item : items) {
+                CheckResult result = item.result();
+                String finding =
+                        result.verdict() == CheckStatus.OK
+                                ? ""
+                                : result.value().replaceAll(MEASUREMENT, "");
+                groups.computeIfAbsent(
+                                List.of(result.check(), result.verdict(), finding),
+                                _ -> new ArrayList<>())
+                        .add(item);
+            }
+            return groups.values().stream().map(Report::merged).toList();
+        }
+
+        /// Returns the [#grouped()] results with one status.
+        public List<Item> grouped(CheckStatus status) {
+            return new Report(with(status), status).grouped();
+        }
+
+        private static Item merged(List<Item> alike) {
+            List<CheckResult> results = alike.stream().map(Item::result).toList();
+            CheckResult first = results.getFirst();
+            return new Item(
+                    alike.stream().map(Item::host).distinct().collect(Collectors.joining(", ")),
+                    new CheckResult(
+                            first.check(),
+                            first.verdict(),
+                            onceIfEqual(results.stream().map(CheckResult::value).toList()),
+                            onceIfEqual(results.stream().map(CheckResult::limit).toList()),
+                            results.stream().map(CheckResult::remedy).collect(Remedy.inOrder())));
+        }
+
+        private static String onceIfEqual(List<String> values) {
+            return Set.copyOf(values).size() == 1 ? values.getFirst() : String.join("; ", values);
+        }
+
         /// Returns the results with one status.
         public List<Item> with(CheckStatus status) {
             return items.stream().filter(item -> item.result().verdict() == status).toList();
@@ -174,7 +219,7 @@ public record ServerCheck(Clusters clusters, EtcdInstaller installer, Servers se
         try (var _ = progress.task("Checking the hosts")) {
             report = report(probes);
         }
-        report.with(CheckStatus.WARNING)
+        report.grouped(CheckStatus.WARNING)
                 .forEach(item -> progress.warning(Text.printable(item.describe())));
         var failed = report.with(CheckStatus.FAILED);
         if (!failed.isEmpty()) {
@@ -182,7 +227,7 @@ public record ServerCheck(Clusters clusters, EtcdInstaller installer, Servers se
                     .error(
                             Text.count(failed.size(), "host check")
                                     + " failed:"
-                                    + failed.stream()
+                                    + report.grouped(CheckStatus.FAILED).stream()
                                             .map(item -> "\n  " + item.describe())
                                             .collect(Collectors.joining()),
                             report.remedies(CheckStatus.FAILED))

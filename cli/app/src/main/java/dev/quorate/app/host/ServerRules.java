@@ -4,11 +4,11 @@ import static dev.quorate.app.host.CheckStatus.FAILED;
 import static dev.quorate.app.host.CheckStatus.WARNING;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.manager.host.ssh.SshException;
-import dev.quorate.manager.release.IoErrorText;
 import dev.quorate.manager.release.Platform;
 
 import java.io.IOException;
@@ -206,7 +206,7 @@ record ServerRules(
         } catch (IOException e) {
             error =
                     ": "
-                            + IoErrorText.of(e)
+                            + ErrorText.of(e)
                                     .toLowerCase(Locale.ROOT)
                                     .replaceFirst("^(timeout|cannot connect): ", "");
         }

@@ -150,7 +150,10 @@ public final class DrillJob implements Job {
                                 .or(
                                         Subcommand.DAEMON_RUN
                                                 .with("--identity", "FILE")
-                                                .comment("remove drills from the spec")));
+                                                .comment(
+                                                        "if the daemon should run the drills;"
+                                                            + " otherwise remove drills from the"
+                                                            + " spec")));
             }
             throw problem;
         }

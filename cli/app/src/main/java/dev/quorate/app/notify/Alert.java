@@ -8,6 +8,8 @@ import dev.quorate.app.status.model.Incident;
 
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -23,21 +25,23 @@ public record Alert(
         Map<String, String> annotations,
         Instant startsAt,
         Optional<Instant> endsAt) {
+    /// The label that all alerts of one incident share, besides the cluster.
+    static final String INCIDENT = "incident";
+
     static final Set<String> OWN_LABELS =
-            Set.of("alertname", "cluster", "condition", "severity", "subject", "type");
+            Set.of(INCIDENT, "alertname", "cluster", "condition", "severity", "subject", "type");
 
     /// A message that a receiver rejects as too large would block all later ones.
     private static final int SUMMARY_MAX = 1000;
 
-    /// @param extra the labels from `daemon.yaml`
-    public static Alert of(
-            String cluster,
-            Condition condition,
-            Incident incident,
-            Map<String, String> extra,
-            RunbookUrl runbook,
-            Instant now) {
-        var labels = new TreeMap<>(extra);
+    /// @param name the value of [#INCIDENT]
+    static Alert of(ClusterCheck check, String name, Condition condition, Incident incident) {
+        String cluster = check.cluster();
+        Instant now = check.now();
+        var labels = new TreeMap<>(check.config().labels());
+        if (!name.isEmpty()) {
+            labels.put(INCIDENT, name);
+        }
         labels.put("alertname", "Quorate" + condition.reason().text());
         labels.put("cluster", cluster);
         labels.put("condition", condition.reason().text());
@@ -46,13 +50,7 @@ public record Alert(
         if (!condition.subject().isEmpty()) {
             labels.put("subject", condition.subject());
         }
-        var summary =
-                Text.printable(
-                        cluster
-                                + ": "
-                                + (incident.isConsequence(condition)
-                                        ? condition.message()
-                                        : incident.summary()));
+        var summary = Text.printable(cluster + ": " + incident.summary());
         var annotations = new TreeMap<>(Map.of("summary", Text.shortened(summary, SUMMARY_MAX)));
         Stream.of(
                         incident.next().map(next -> "Run: " + next.text()),
@@ -61,7 +59,7 @@ public record Alert(
                 .flatMap(Optional::stream)
                 .reduce((one, other) -> one + "\n" + other)
                 .ifPresent(text -> annotations.put("description", text));
-        annotations.put("runbook_url", runbook.of(condition.reason()));
+        annotations.put("runbook_url", check.config().runbookUrl().of(condition.reason()));
         var since = condition.since().filter(now::isAfter).orElse(now);
         return new Alert(labels, annotations, since, Optional.empty());
     }
@@ -73,7 +71,20 @@ public record Alert(
     }
 
     String cluster() {
-        return labels.getOrDefault("cluster", "");
+        return label("cluster");
+    }
+
+    String label(String name) {
+        return labels.getOrDefault(name, "");
+    }
+
+    Condition.Severity severity() {
+        return Condition.Severity.valueOf(label("severity").toUpperCase(Locale.ROOT));
+    }
+
+    /// Identifies the incident. The test alert and those of earlier versions have none.
+    String groupKey() {
+        return labels.containsKey(INCIDENT) ? cluster() + "/" + label(INCIDENT) : fingerprint();
     }
 
     String status() {
@@ -95,44 +106,53 @@ public record Alert(
         return HexFormat.of().toHexDigits(hash);
     }
 
-    /// Returns the body that Alertmanager would send to a webhook for this alert alone.
-    Map<String, Object> webhookBody() {
-        var alert =
-                Map.of(
-                        "status",
-                        status(),
-                        "labels",
-                        labels,
-                        "annotations",
-                        annotations,
-                        "startsAt",
-                        startsAt,
-                        "endsAt",
-                        endsAt.map(Instant::toString).orElse("0001-01-01T00:00:00Z"),
-                        "generatorURL",
-                        "",
-                        "fingerprint",
-                        fingerprint());
+    private Map<String, Object> webhookEntry() {
+        return Map.of(
+                "status",
+                status(),
+                "labels",
+                labels,
+                "annotations",
+                annotations,
+                "startsAt",
+                startsAt,
+                "endsAt",
+                endsAt.map(Instant::toString).orElse("0001-01-01T00:00:00Z"),
+                "generatorURL",
+                "",
+                "fingerprint",
+                fingerprint());
+    }
+
+    /// Returns the body that Alertmanager would send to a webhook for a group.
+    ///
+    /// @param alerts of one incident, with the same status. The first supplies the annotations.
+    static Map<String, Object> webhookBody(List<Alert> alerts) {
+        Alert first = alerts.getFirst();
+        var common = new TreeMap<>(first.labels);
+        alerts.forEach(alert -> common.entrySet().retainAll(alert.labels.entrySet()));
+        var group = new TreeMap<>(common);
+        group.keySet().retainAll(Set.of("cluster", INCIDENT));
         return Map.of(
                 "version",
                 "4",
                 "groupKey",
-                fingerprint(),
+                first.groupKey(),
                 "truncatedAlerts",
                 0,
                 "status",
-                status(),
+                first.status(),
                 "receiver",
                 "quorate",
                 "groupLabels",
-                labels,
+                group,
                 "commonLabels",
-                labels,
+                common,
                 "commonAnnotations",
-                annotations,
+                first.annotations,
                 "externalURL",
                 "",
                 "alerts",
-                new Object[] {alert});
+                alerts.stream().map(Alert::webhookEntry).toList());
     }
 }

@@ -19,8 +19,11 @@ public sealed interface Channel {
     /// Returns the whole destination, which may contain secrets.
     String destination();
 
-    /// @throws IOException if the receiver has not accepted the alert
-    void send(Alert alert, Instant now) throws IOException, InterruptedException;
+    /// Sends one notification.
+    ///
+    /// @param alerts of one incident, with the same status
+    /// @throws IOException if the receiver has not accepted it
+    void send(List<Alert> alerts, Instant now) throws IOException, InterruptedException;
 
     private static byte[] json(Object body) {
         return JsonFormat.mapper().writeValueAsBytes(body);
@@ -39,8 +42,8 @@ public sealed interface Channel {
         }
 
         @Override
-        public void send(Alert alert, Instant now) throws IOException {
-            url.send(json(alert.webhookBody()));
+        public void send(List<Alert> alerts, Instant now) throws IOException {
+            url.send(json(Alert.webhookBody(alerts)));
         }
     }
 
@@ -60,9 +63,12 @@ public sealed interface Channel {
         }
 
         @Override
-        public void send(Alert alert, Instant now) throws IOException {
-            var dated = alert.endingAt(alert.endsAt().orElse(now.plus(VALIDITY)));
-            ReceiverUrl.parse(destination()).send(json(List.of(dated)));
+        public void send(List<Alert> alerts, Instant now) throws IOException {
+            List<Alert> dated =
+                    alerts.stream()
+                            .map(alert -> alert.endingAt(alert.endsAt().orElse(now.plus(VALIDITY))))
+                            .toList();
+            ReceiverUrl.parse(destination()).send(json(dated));
         }
     }
 
@@ -81,14 +87,15 @@ public sealed interface Channel {
         }
 
         @Override
-        public void send(Alert alert, Instant now) throws IOException, InterruptedException {
+        public void send(List<Alert> alerts, Instant now) throws IOException, InterruptedException {
+            Alert alert = alerts.getFirst();
             var environment = new HashMap<>(System.getenv());
             environment.put(
                     "QUORATE_ALERT",
                     "[%s] %s".formatted(alert.status(), alert.annotations().get("summary")));
             var result =
                     new ExternalCommand(arguments, Path.of("/"), environment)
-                            .run(TIMEOUT, json(alert.webhookBody()));
+                            .run(TIMEOUT, json(Alert.webhookBody(alerts)));
             if (!result.succeeded()) {
                 throw new RejectedException(
                         "exit code %d: %s"

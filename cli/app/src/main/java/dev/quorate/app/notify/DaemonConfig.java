@@ -35,13 +35,15 @@ public record DaemonConfig(
         DaemonOptions options) {
     public static final String FILE = "daemon.yaml";
 
-    private static final DaemonConfig NONE =
+    /// Applies if there is no file.
+    public static final DaemonConfig NONE =
             new DaemonConfig(
                     List.of(),
                     Map.of(),
                     RunbookUrl.INSTALLED,
                     Optional.empty(),
                     DaemonOptions.NONE);
+
     private static final SectionSchema ROOT =
             schema(
                     FILE,

@@ -1,6 +1,7 @@
 package dev.quorate.app.notify;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 
@@ -39,13 +40,13 @@ public record NotificationService(Clusters clusters, InstantSource clock) {
         for (var channel : config.channels()) {
             Optional<String> error = Optional.empty();
             try {
-                channel.send(alert, now);
+                channel.send(List.of(alert), now);
                 // Alertmanager would not forward an alert that ends at once. There, it expires.
                 if (!(channel instanceof Channel.Alertmanager)) {
-                    channel.send(alert.endingAt(clock.instant()), now);
+                    channel.send(List.of(alert.endingAt(clock.instant())), now);
                 }
             } catch (IOException failed) {
-                error = Optional.of(String.valueOf(failed.getMessage()));
+                error = Optional.of(ErrorText.plain(String.valueOf(failed.getMessage())));
             }
             deliveries.add(new Delivery(channel.name(), error.isEmpty(), error));
         }

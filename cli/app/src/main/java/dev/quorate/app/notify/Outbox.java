@@ -2,6 +2,8 @@ package dev.quorate.app.notify;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.ErrorText;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.json.RecordFile;
 
@@ -14,15 +16,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 
-/// The durable queue of one channel. It derives notifications by comparing the current alerts with
-/// those that it has queued as firing, so it also catches up after a crash or a change of channels.
+/// The durable queue of one channel. It also stores the incidents that it has queued as firing, so
+/// it catches up after a crash or a change of channels.
 public final class Outbox {
     static final int PENDING_MAX = 1000;
 
@@ -30,13 +35,18 @@ public final class Outbox {
 
     private final Channel channel;
     private final RecordFile<OutboxFile> file;
-    private final List<Alert> firing = new ArrayList<>();
+    private final IncidentTracker incidents;
     private final List<Alert> pending = new ArrayList<>();
     private final Semaphore queued = new Semaphore(0);
     private boolean unsaved;
 
     /// @param pending the notifications that the receiver has not accepted, oldest first
-    record OutboxFile(int format, List<Alert> firing, List<Alert> pending) {}
+    /// @param incidents empty in the files of earlier versions, which have only `firing`
+    record OutboxFile(
+            int format,
+            List<Alert> firing,
+            List<Alert> pending,
+            Optional<List<OpenIncident>> incidents) {}
 
     public Outbox(Path stateDirectory, Channel channel) {
         this.channel = channel;
@@ -45,49 +55,79 @@ public final class Outbox {
         var name = Sha256.of(digest).hex().substring(0, 16) + ".json";
         this.file =
                 new RecordFile<>(stateDirectory.resolve("outbox").resolve(name), OutboxFile.class);
+        var open = new ArrayList<OpenIncident>();
         try {
             file.read()
                     .ifPresent(stored -> {
-                        firing.addAll(stored.firing());
+                        open.addAll(
+                                stored.incidents()
+                                        .orElseGet(() ->
+                                                stored.firing().stream()
+                                                        .map(OpenIncident::of)
+                                                        .toList()));
                         pending.addAll(stored.pending());
                     });
         } catch (IOException lost) {
             LOG.warn(
                     "cannot read the notifications queued for {}: {}",
                     channel.name(),
-                    lost.toString());
+                    ErrorText.of(lost));
         }
+        this.incidents = new IncidentTracker(open, channel instanceof Channel.Alertmanager);
     }
 
     public Channel channel() {
         return channel;
     }
 
-    /// Queues the alerts that have begun or ended.
-    ///
-    /// @param current all alerts of the clusters that `clusters` selects
-    public synchronized void update(Predicate<String> clusters, List<Alert> current, Instant now) {
-        var before = firing.stream().filter(alert -> clusters.test(alert.cluster())).toList();
-        var changes = new ArrayList<>(absent(current, before));
-        absent(before, current).forEach(ended -> changes.add(ended.endingAt(now)));
-        firing.removeAll(before);
-        firing.addAll(current);
-        changes.forEach(this::queue);
-        if (unsaved || !changes.isEmpty()) {
+    /// Queues the incidents of a cluster that have begun, got worse or ended.
+    public void update(ClusterCheck check) {
+        // A trial finds out which conditions are planned, because a state that hangs must not block
+        // the alerts of other clusters.
+        var planned = new HashMap<Condition, Boolean>();
+        var _ =
+                new IncidentTracker(open(), false)
+                        .update(
+                                check.withPlanned(each ->
+                                        planned.computeIfAbsent(each, check.planned()::test)));
+        synchronized (this) {
+            change(() ->
+                    incidents.update(check.withPlanned(each -> planned.getOrDefault(each, false))));
+        }
+    }
+
+    private synchronized List<OpenIncident> open() {
+        return incidents.open();
+    }
+
+    /// Ends the incidents of all other clusters.
+    public synchronized void retain(Set<String> clusters, Instant now) {
+        change(() -> incidents.end(each -> !clusters.contains(each.cluster()), now));
+    }
+
+    /// Leaves a cluster's incidents to another daemon. That daemon cannot know those that have just
+    /// ended.
+    public synchronized void forget(String cluster, Instant now) {
+        change(() -> {
+            List<Alert> ended =
+                    incidents.end(each -> each.cluster().equals(cluster) && each.quiet(), now);
+            var _ = incidents.end(each -> each.cluster().equals(cluster), now);
+            return ended;
+        });
+    }
+
+    /// The text of an alert changes with every check, and is not worth a write.
+    private void change(Supplier<List<Alert>> change) {
+        List<OpenIncident.Finding> before = findings();
+        List<Alert> alerts = change.get();
+        alerts.forEach(this::queue);
+        if (unsaved || !alerts.isEmpty() || !before.equals(findings())) {
             save();
         }
     }
 
-    /// Stops repeating a cluster's alerts without ending them, because another daemon sends them.
-    public synchronized void forget(String cluster) {
-        if (firing.removeIf(alert -> alert.cluster().equals(cluster))) {
-            save();
-        }
-    }
-
-    private static List<Alert> absent(List<Alert> alerts, List<Alert> from) {
-        var known = from.stream().map(Alert::labels).toList();
-        return alerts.stream().filter(alert -> !known.contains(alert.labels())).toList();
+    private List<OpenIncident.Finding> findings() {
+        return incidents.open().stream().flatMap(each -> each.findings().stream()).toList();
     }
 
     private void queue(Alert alert) {
@@ -110,20 +150,19 @@ public final class Outbox {
     public void deliver(InstantSource clock) throws IOException, InterruptedException {
         queued.drainPermits();
         var rejected = new LinkedHashMap<String, RejectedException>();
-        for (var alert : pending()) {
-            var fingerprint = alert.fingerprint();
-            if (rejected.containsKey(fingerprint)) {
+        for (List<Alert> notification : notifications()) {
+            if (notification.stream().map(Alert::fingerprint).anyMatch(rejected::containsKey)) {
                 continue;
             }
-            // A receiver that rejects every end must still learn that the alert has begun again.
-            if (send(alert, clock, rejected) || endIsOutdated(alert)) {
-                rejected.remove(fingerprint);
-                delivered(alert);
+            // A receiver that rejects every end must still learn that the incident has begun again.
+            if (send(notification, clock, rejected) || endIsOutdated(notification.getFirst())) {
+                notification.forEach(alert -> rejected.remove(alert.fingerprint()));
+                delivered(notification);
             }
         }
         if (channel instanceof Channel.Alertmanager) {
             for (var alert : firing()) {
-                var _ = send(alert, clock, rejected);
+                var _ = send(List.of(alert), clock, rejected);
             }
         }
         if (!rejected.isEmpty()) {
@@ -131,13 +170,14 @@ public final class Outbox {
         }
     }
 
-    private boolean send(Alert alert, InstantSource clock, Map<String, RejectedException> rejected)
+    private boolean send(
+            List<Alert> alerts, InstantSource clock, Map<String, RejectedException> rejected)
             throws IOException, InterruptedException {
         try {
-            channel.send(alert, clock.instant());
+            channel.send(alerts, clock.instant());
             return true;
         } catch (RejectedException rejection) {
-            rejected.put(alert.fingerprint(), rejection);
+            alerts.forEach(alert -> rejected.put(alert.fingerprint(), rejection));
             return false;
         }
     }
@@ -145,27 +185,40 @@ public final class Outbox {
     private synchronized boolean endIsOutdated(Alert alert) {
         return alert.endsAt().isPresent()
                 && pending.stream()
+                        .skip(pending.indexOf(alert) + 1L)
                         .anyMatch(each ->
-                                each.endsAt().isEmpty() && each.labels().equals(alert.labels()));
+                                each.endsAt().isEmpty()
+                                        && each.groupKey().equals(alert.groupKey()));
     }
 
-    /// Returns the notifications that the receiver has not accepted, oldest first.
-    public synchronized List<Alert> pending() {
-        return List.copyOf(pending);
+    /// Returns the notifications that the receiver has not accepted, oldest first. The alerts of an
+    /// incident end in one notification.
+    public synchronized List<List<Alert>> notifications() {
+        var notifications = new ArrayList<List<Alert>>();
+        for (Alert alert : pending) {
+            if (notifications.isEmpty()
+                    || !endTogether(notifications.getLast().getFirst(), alert)) {
+                notifications.add(new ArrayList<>());
+            }
+            notifications.getLast().add(alert);
+        }
+        return notifications;
     }
 
-    private synchronized void delivered(Alert alert) {
-        pending.remove(alert);
+    private static boolean endTogether(Alert one, Alert other) {
+        return one.endsAt().isPresent()
+                && other.endsAt().isPresent()
+                && one.groupKey().equals(other.groupKey());
+    }
+
+    private synchronized void delivered(List<Alert> alerts) {
+        alerts.forEach(pending::remove);
         save();
-    }
-
-    public synchronized boolean isFiring(Alert alert) {
-        return absent(List.of(alert), firing).isEmpty();
     }
 
     /// Returns the alerts that have begun and not ended.
     synchronized List<Alert> firing() {
-        return List.copyOf(firing);
+        return incidents.open().stream().flatMap(each -> each.alerts().stream()).toList();
     }
 
     /// Waits until a notification is queued, at most for `timeout`.
@@ -176,14 +229,15 @@ public final class Outbox {
     /// A full disk must not stop notifications, so the queue stays in memory until a write works.
     private void save() {
         try {
-            file.createDirectory().write(new OutboxFile(1, firing, pending));
+            file.createDirectory()
+                    .write(new OutboxFile(1, firing(), pending, Optional.of(incidents.open())));
             unsaved = false;
         } catch (IOException failed) {
             if (!unsaved) {
                 LOG.warn(
                         "cannot store the notifications queued for {}: {}",
                         channel.name(),
-                        failed.toString());
+                        ErrorText.of(failed));
             }
             unsaved = true;
         }

@@ -199,10 +199,9 @@ record InPlaceCluster(
                         .on(handle.name())
                         .comment("shows how to repair the other members");
         Remedy restore =
-                Subcommand.RESTORE_PLAN
+                Subcommand.BACKUP_STATUS
                         .on(handle.name())
-                        .with("--to-time", "now-15m")
-                        .comment("if the data is wrong");
+                        .comment("if the data is wrong: shows the points that can be restored");
         if (stopped.isEmpty()) {
             return repair.then(restore);
         }

@@ -17,6 +17,7 @@ import java.util.Optional;
 /// @param revision the revision that is restored
 /// @param servedRevision the first revision of the restored cluster
 /// @param discards empty if no known write is lost
+/// @param sourceLacks one sentence for each kind of data that the selected source may lack
 /// @param unreachableHosts the hosts that are fenced only when they return
 /// @param restore the backup and archive segments, if the operator named a target
 /// @param estimate the expected duration of the whole command; empty for a resumed restore
@@ -29,6 +30,7 @@ public record InPlacePlan(
         long revision,
         long servedRevision,
         Optional<Discards> discards,
+        List<String> sourceLacks,
         List<Placement> members,
         List<String> unreachableHosts,
         List<String> steps,

@@ -21,6 +21,7 @@ import java.util.Optional;
 /// @param verdict how far a member's data can be trusted; empty for the backups
 /// @param problem the reason why it cannot be used, or why it is used only on request
 /// @param notes what the operator must know if this source is selected
+/// @param losses the keys that damage has cost this source
 public record RecoverySource(
         String name,
         String location,
@@ -28,7 +29,8 @@ public record RecoverySource(
         Optional<Verdict> verdict,
         Optional<String> problem,
         @JsonIgnore Optional<Point> point,
-        @JsonIgnore List<String> notes)
+        @JsonIgnore List<String> notes,
+        @JsonIgnore List<String> losses)
         implements SourceChoice.Candidate {
     /// The name of the source that consists of the backups and the archive.
     public static final String BACKUP = "backup";
@@ -44,16 +46,18 @@ public record RecoverySource(
                 Optional.empty(),
                 Optional.empty(),
                 Optional.of(point),
+                List.of(),
                 List.of());
     }
 
     static RecoverySource rescued(
             String name, String location, RescueResult result, Point point, List<String> damage) {
         var notes = new ArrayList<>(damage);
+        var losses = new ArrayList<String>();
         var problem = Optional.<String>empty();
         if (!result.verdict().consistent()) {
             problem = Optional.of("damaged; used only with recover-quorum --from");
-            notes.add(
+            losses.add(
                     "Keys are or may be lost, and %s left out. To list them, run quorate dr rescue on the data directory."
                             .formatted(
                                     Text.count(
@@ -69,12 +73,13 @@ public record RecoverySource(
                 Optional.of(result.verdict()),
                 problem,
                 Optional.of(point),
-                notes);
+                notes,
+                losses);
     }
 
     RecoverySource withProblem(String text) {
         return new RecoverySource(
-                name, location, revision, verdict, Optional.of(text), point, notes);
+                name, location, revision, verdict, Optional.of(text), point, notes, losses);
     }
 
     static RecoverySource unusable(String name, String location, String problem) {
@@ -85,6 +90,7 @@ public record RecoverySource(
                 Optional.empty(),
                 Optional.of(problem),
                 Optional.empty(),
+                List.of(),
                 List.of());
     }
 }

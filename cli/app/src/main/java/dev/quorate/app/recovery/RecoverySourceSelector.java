@@ -84,17 +84,28 @@ record RecoverySourceSelector(
                                 .formatted(Text.count(spooled, "archive segment")));
             }
             notes.addAll(selected.get().notes());
-            if (!(selected.get().point().orElseThrow().target() instanceof RestoreTarget.File)) {
-                notes.add(
+            notes.add("Watchers must relist, and lease TTLs restart.");
+            return notes;
+        }
+
+        /// Says which data the selected source may lack.
+        List<String> losses() {
+            if (selected.isEmpty()) {
+                return List.of();
+            }
+            RecoverySource source = selected.get();
+            long revision = source.revision().orElseThrow();
+            var losses = new ArrayList<>(source.losses());
+            if (!(source.point().orElseThrow().target() instanceof RestoreTarget.File)) {
+                losses.add(
                         "Writes after revision %d were not backed up and are lost."
                                 .formatted(revision));
             } else if (!majority || revision < highestRevision()) {
-                notes.add(
+                losses.add(
                         "Writes that never reached %s are lost, even if clients saw them acknowledged."
-                                .formatted(selected.get().name()));
+                                .formatted(source.name()));
             }
-            notes.add("Watchers must relist, and lease TTLs restart.");
-            return notes;
+            return losses;
         }
     }
 

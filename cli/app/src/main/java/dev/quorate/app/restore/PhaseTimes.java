@@ -6,6 +6,7 @@ import dev.quorate.backup.catalog.DrillRecord.Phases;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.List;
 
 /// The duration of each phase of a restore. The phases add up to the total, which leaves out only
 /// the wait for a confirmation.
@@ -54,19 +55,25 @@ public record PhaseTimes(
     /// @param cluster whether to include the phases that a restore to a file does not have
     public String text(boolean cluster) {
         var parts = new ArrayList<String>();
-        if (!plan.isZero()) {
-            parts.add("plan " + Text.duration(plan));
-        }
-        parts.add("fetch " + Text.duration(fetch));
-        parts.add("rebuild " + Text.duration(rebuild));
+        add(parts, "plan", plan);
+        add(parts, "fetch", fetch);
+        add(parts, "rebuild", rebuild);
         if (cluster) {
-            parts.add("install " + Text.duration(install));
-            parts.add("start " + Text.duration(start));
-            parts.add("verify " + Text.duration(verify));
+            add(parts, "install", install);
+            add(parts, "start", start);
+            add(parts, "verify", verify);
         }
-        if (!backup.isZero()) {
-            parts.add("backup " + Text.duration(backup));
+        add(parts, "backup", backup);
+        if (parts.isEmpty()) {
+            return Text.duration(total);
         }
         return "%s (%s)".formatted(Text.duration(total), String.join(", ", parts));
+    }
+
+    /// A resumed restore skips some phases.
+    private static void add(List<String> parts, String phase, Duration time) {
+        if (!time.isZero()) {
+            parts.add(phase + " " + Text.duration(time));
+        }
     }
 }

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
+import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
@@ -20,6 +21,7 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,6 +93,11 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                 && preview.end() instanceof Refuse refuse
                 && refuse.code() != ErrorCode.PAUSED
                 && refuse.code() != ErrorCode.DRIFT) {
+            // The operator is reading the status already.
+            if (refuse.code() == ErrorCode.QUORUM_UNCONFIRMED
+                    && refuse.remedy().steps().getFirst().runs(Subcommand.CLUSTER_STATUS)) {
+                return Optional.of(logsOfSilentMember().orElse(refuse.remedy()));
+            }
             return Optional.of(refuse.remedy());
         }
         return Optional.empty();
@@ -142,5 +149,11 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                         .on(cluster.name())
                         .withAll(List.copyOf(blocked))
                         .comment("first, because Quorate has stopped etcd there"));
+    }
+
+    private Optional<Remedy> logsOfSilentMember() {
+        return MemberStatus.of(view, Set.of()).stream()
+                .min(Comparator.comparing(MemberStatus::responded))
+                .map(member -> Subcommand.MEMBER_LOGS.on(cluster.name()).with(member.label()));
     }
 }

@@ -76,7 +76,9 @@ public final class IncompleteLifecycle {
                                 .or(
                                         Subcommand.CLUSTER_DESTROY
                                                 .on(cluster.name())
-                                                .comment("abandon it"))));
+                                                .comment(
+                                                        "abandon it, if the cluster is not"
+                                                                + " wanted"))));
     }
 
     /// Detects an unfinished destroy. The daemon no longer repairs such a cluster.
@@ -93,7 +95,9 @@ public final class IncompleteLifecycle {
                                         .or(
                                                 Subcommand.CLUSTER_APPLY
                                                         .on(cluster.name())
-                                                        .comment("keep the cluster"))))
+                                                        .comment(
+                                                                "keep the cluster, if it is still"
+                                                                        + " needed"))))
                 : Optional.empty();
     }
 

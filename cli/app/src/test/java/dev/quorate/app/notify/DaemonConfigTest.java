@@ -111,12 +111,11 @@ class DaemonConfigTest {
         Incident incident = Incident.of(List.of(condition), Optional.empty()).getFirst();
         Alert alert =
                 Alert.of(
-                        "prod",
+                        new ClusterCheck(
+                                "prod", List.of(incident), _ -> false, config, Instant.EPOCH),
+                        "Members",
                         condition,
-                        incident,
-                        config.labels(),
-                        config.runbookUrl(),
-                        Instant.EPOCH);
+                        incident);
         return alert.annotations().getOrDefault("runbook_url", "");
     }
 }

@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -44,30 +43,28 @@ class OutboxTest {
                 new Channel.Command(List.of("/bin/sh", "-c", script, stateRoot.toString())));
     }
 
-    private static void update(Outbox outbox, String cluster, String... members) {
-        var type = Condition.Reason.MEMBER_UNHEALTHY;
-        var alerts =
-                Stream.of(members)
-                        .map(member ->
-                                new Condition(
-                                        type.type(),
-                                        type,
-                                        type.severity(),
-                                        member,
-                                        member,
-                                        Optional.empty(),
-                                        Optional.empty()))
-                        .map(condition ->
-                                Alert.of(
-                                        cluster,
-                                        condition,
-                                        Incident.of(List.of(condition), Optional.empty())
-                                                .getFirst(),
-                                        Map.of(),
-                                        RunbookUrl.INSTALLED,
-                                        NOON))
+    /// Reports these incidents until the others have ended.
+    private static void update(Outbox outbox, String cluster, String... names) {
+        List<Condition> conditions =
+                Stream.of(names)
+                        .map(name ->
+                                Condition.of(
+                                                name.equals("b")
+                                                        ? Condition.Reason.CLOCK_SKEW
+                                                        : Condition.Reason.MEMBER_UNHEALTHY,
+                                                name,
+                                                name)
+                                        .withSince(NOON))
                         .toList();
-        outbox.update(cluster::equals, alerts, NOON);
+        for (Instant time : List.of(NOON, NOON.plus(OpenIncident.QUIET_TIME))) {
+            outbox.update(
+                    new ClusterCheck(
+                            cluster,
+                            Incident.of(conditions, Optional.empty()),
+                            _ -> false,
+                            DaemonConfig.NONE,
+                            time));
+        }
     }
 
     private List<String> deliver(Outbox outbox) throws Exception {
@@ -159,8 +156,8 @@ class OutboxTest {
         assertThatIOException().isThrownBy(() -> outbox.deliver(CLOCK));
 
         assertThat(stateRoot.resolve("sent")).hasContent("[firing] dev: b");
-        assertThat(outbox.pending())
-                .extracting(Alert::status)
+        assertThat(outbox.notifications())
+                .extracting(each -> each.getFirst().status())
                 .containsExactly("firing", "resolved");
     }
 
@@ -209,5 +206,24 @@ class OutboxTest {
         try (var files = Files.list(stateRoot.resolve("outbox"))) {
             return files.findFirst().orElseThrow();
         }
+    }
+
+    @Test
+    void resolvesTheAlertsOfAnEarlierVersionUnderTheirOwnLabels() throws Exception {
+        update(outbox(), "dev", "a");
+        Files.writeString(
+                file(),
+                """
+                {"format": 1, "pending": [], "firing": [{"startsAt": "2026-01-01T11:00:00Z", "annotations": {},
+                 "labels": {"cluster": "dev", "condition": "MemberUnhealthy", "subject": "a", "severity": "degraded"}}]}
+                """);
+        Outbox outbox = outbox();
+
+        update(outbox, "dev", "a");
+        update(outbox, "dev");
+
+        assertThat(outbox.notifications()).hasSize(1);
+        assertThat(outbox.notifications().getFirst().getFirst().status()).isEqualTo("resolved");
+        assertThat(outbox.notifications().getFirst().getFirst().labels()).hasSize(4);
     }
 }

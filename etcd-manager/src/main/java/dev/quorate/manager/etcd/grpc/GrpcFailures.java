@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.ErrorText;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
@@ -132,7 +133,7 @@ final class GrpcFailures {
             return "unknown host";
         }
         var message = cause.getMessage();
-        return message == null || message.isBlank() ? cause.getClass().getSimpleName() : message;
+        return message == null || message.isBlank() ? ErrorText.kindOf(cause) : message;
     }
 
     private static String message(

@@ -1,5 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.ErrorText;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.spec.ExternalSpec.Login;
 
@@ -162,7 +163,7 @@ final class PasswordLogin implements ClientInterceptor {
             throw Status.PERMISSION_DENIED
                     .withDescription(
                             "cannot read the password file %s: %s"
-                                    .formatted(as.passwordFile(), e.getClass().getSimpleName()))
+                                    .formatted(as.passwordFile(), ErrorText.kindOf(e)))
                     .asException();
         }
     }

@@ -76,7 +76,10 @@ public record ClaimConflict(
         Remedy takeOver = Subcommand.CLUSTER_TAKE_OVER.on(cluster);
         if (replaced()) {
             return retire.comment("retires this manager; changes no member and no backup")
-                    .or(takeOver.comment("manage the cluster from here again"));
+                    .or(
+                            takeOver.comment(
+                                    "manage the cluster from here again, if the other manager is"
+                                            + " gone"));
         }
         Remedy ifReplaced = retire.comment("retire this manager, if another one is in use");
         if (hasEscrow && lacks(SettingsVersion::cas)) {
@@ -87,7 +90,10 @@ public record ClaimConflict(
         return takeOver.comment("updates this state if only the spec is newer")
                 .or(
                         hasEscrow
-                                ? recovery(cluster).comment("replace this state with the escrow")
+                                ? recovery(cluster)
+                                        .comment(
+                                                "replace this state with the escrow, if more than"
+                                                        + " the spec is newer")
                                 : Remedy.NONE)
                 .or(ifReplaced);
     }

@@ -1,6 +1,7 @@
 package dev.quorate.manager.observe.data;
 
 import dev.quorate.Backoff;
+import dev.quorate.ErrorText;
 import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.DataFiles;
@@ -255,7 +256,7 @@ public final class DataDiagnosis implements AutoCloseable {
             LOG.atWarn()
                     .addKeyValue("host", host.name())
                     .addKeyValue("dataDir", host.dataDir())
-                    .addKeyValue("problem", failed.toString())
+                    .addKeyValue("problem", ErrorText.of(failed))
                     .log("cannot check the member's data for corruption");
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

@@ -77,7 +77,10 @@ public final class UpgradePath {
                 "cannot change the etcd version by applying a spec: the cluster has %s, but %s sets %s"
                         .formatted(running, file, spec.version()),
                 command(spec.name(), spec.version())
-                        .or(Remedy.check("set version: %s in %s".formatted(running, file))));
+                        .or(
+                                Remedy.check(
+                                        "set version: %s in %s, if the members should keep their version"
+                                                .formatted(running, file))));
     }
 
     public static Remedy command(String cluster, EtcdVersion version) {

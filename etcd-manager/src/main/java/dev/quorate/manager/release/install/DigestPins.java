@@ -1,6 +1,7 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.io.FileLock;
@@ -8,7 +9,6 @@ import dev.quorate.io.Sha256;
 import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.release.DigestNames;
 import dev.quorate.manager.release.EtcdBinary;
-import dev.quorate.manager.release.IoErrorText;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.jspecify.annotations.Nullable;
@@ -113,7 +113,7 @@ final class DigestPins {
                     .map(PinFile::pins)
                     .orElse(List.of());
         } catch (IOException e) {
-            throw damaged(IoErrorText.of(e), e);
+            throw damaged(ErrorText.of(e), e);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.manager.release.install;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
@@ -9,7 +10,6 @@ import dev.quorate.io.FileLock;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
-import dev.quorate.manager.release.IoErrorText;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -164,8 +164,7 @@ final class ReleaseCache {
         if (cause != null || !Files.isWritable(directory)) {
             throw ErrorCode.BINARY_UNUSABLE.error(
                     "cannot write to the cache directory %s%s"
-                            .formatted(
-                                    directory, cause == null ? "" : ": " + IoErrorText.of(cause)),
+                            .formatted(directory, cause == null ? "" : ": " + ErrorText.of(cause)),
                     "Nothing was installed or changed.",
                     Remedy.check("set QUORATE_CACHE to a writable directory"),
                     cause);
@@ -245,7 +244,7 @@ final class ReleaseCache {
                                     .replace(workspace.release() + "/", "")
                                     .replace(workspace.release().toString(), "the release"));
         } catch (IOException e) {
-            reasons.add(source.title() + ": " + IoErrorText.of(e));
+            reasons.add(source.title() + ": " + ErrorText.of(e));
         }
         return Optional.empty();
     }

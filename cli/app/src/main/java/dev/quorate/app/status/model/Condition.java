@@ -2,6 +2,7 @@ package dev.quorate.app.status.model;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 
+import dev.quorate.ErrorText;
 import dev.quorate.Remedy;
 import dev.quorate.backup.schedule.JobType;
 
@@ -163,7 +164,7 @@ public record Condition(
                 reason,
                 reason.severity(),
                 subject,
-                message,
+                ErrorText.plain(message),
                 Optional.empty(),
                 Optional.empty());
     }

@@ -24,12 +24,19 @@ import java.util.stream.Stream;
 /// notifications report each incident once.
 ///
 /// @param conditions most severe first
-/// @param summary the cause, followed by its consequences
+/// @param root the reason that explains the others; `MEMBER_UNHEALTHY` for all that follows from
+///   the state of the members
+/// @param causes one clause for each fault, worst first
+/// @param effects one clause for each consequence
+/// @param summary the causes, followed by the effects
 /// @param impact what still works, if the incident concerns the members
 /// @param coverage what the backups cover, if the incident concerns the members or the backups
-/// @param next the remedies of the cause
+/// @param next the remedy of the cause that must end first
 public record Incident(
         @JsonIgnore List<Condition> conditions,
+        @JsonIgnore Reason root,
+        @JsonIgnore List<String> causes,
+        @JsonIgnore List<String> effects,
         String summary,
         Optional<String> impact,
         Optional<String> coverage,
@@ -77,46 +84,32 @@ public record Incident(
     public static List<Incident> of(List<Condition> conditions, Optional<Context> context) {
         var groups = new LinkedHashMap<Reason, List<Condition>>();
         conditions.stream()
-                .sorted(Comparator.comparing(Condition::reason))
+                .sorted(
+                        Comparator.comparing(Condition::severity)
+                                .reversed()
+                                .thenComparing(Condition::reason))
                 .forEach(each ->
-                        groups.computeIfAbsent(cause(each, conditions), _ -> new ArrayList<>())
+                        groups.computeIfAbsent(rootOf(each, conditions), _ -> new ArrayList<>())
                                 .add(each));
         return groups.entrySet().stream()
                 .map(group -> of(group.getKey(), group.getValue(), context))
                 .toList();
     }
 
-    /// Returns `MEMBER_UNHEALTHY` for everything that follows from the state of the members.
-    private static Reason cause(Condition condition, List<Condition> all) {
-        var reason = condition.reason();
-        var full =
-                all.stream()
-                        .filter(each ->
-                                each.reason() == Reason.DISK_FULL
-                                        && each.subject().equals(condition.subject()))
-                        .findFirst();
+    private static Reason rootOf(Condition condition, List<Condition> all) {
+        Reason reason = condition.reason();
+        List<Reason> reasons = all.stream().map(Condition::reason).toList();
+        Optional<Condition> full = ofSameSubject(Reason.DISK_FULL, condition, all);
         if (reason == Reason.DISK_LOW && full.isPresent()) {
-            return cause(full.get(), all);
+            return rootOf(full.get(), all);
         }
-        var reasons = all.stream().map(Condition::reason).toList();
-        var backups =
-                condition.concernsBackups()
-                        && BACKUP_CAUSES.contains(reason)
-                        && !NO_BACKUPS.contains(reason);
-        if (OUTAGE.contains(reason)
-                || MEMBERS.contains(reason)
-                || ((reason == Reason.SSH_UNREACHABLE || reason == Reason.CERTIFICATE_INVALID)
-                        && reasons.contains(Reason.UNREACHABLE))
-                || (reason == Reason.CERTIFICATE_INVALID && reasons.contains(Reason.ACCESS_REFUSED))
-                || (reason == Reason.DISK_FULL
-                        && all.stream()
-                                .anyMatch(each ->
-                                        each.reason() == Reason.MEMBER_UNHEALTHY
-                                                && each.subject().equals(condition.subject())))
-                || (backups && reasons.stream().anyMatch(OUTAGE::contains))) {
+        if (concernsMembers(condition, all)) {
             return Reason.MEMBER_UNHEALTHY;
         }
-        if (!backups) {
+        if (needsStore(condition) && reasons.contains(Reason.STORE_UNREACHABLE)) {
+            return Reason.STORE_UNREACHABLE;
+        }
+        if (!isBackupSymptom(condition)) {
             return reason;
         }
         // Only an old restore point is known to follow from a failing job or archive, or from a
@@ -133,43 +126,68 @@ public record Incident(
                 .orElse(reason);
     }
 
-    private static Incident of(Reason cause, List<Condition> group, Optional<Context> context) {
-        var members = cause == Reason.MEMBER_UNHEALTHY;
-        var byCause =
-                group.stream()
-                        .filter(each ->
-                                each.reason() != Reason.DISK_LOW || cause == Reason.DISK_LOW)
-                        .collect(
-                                Collectors.partitioningBy(each ->
-                                        members
-                                                ? !BACKUP_CAUSES.contains(each.reason())
-                                                : each.reason() == cause));
-        var causes = byCause.getOrDefault(true, List.of());
-        var consequences =
-                byCause.getOrDefault(false, List.of()).stream()
-                        .map(each ->
-                                each.reason() == Reason.JOB_FAILING
-                                        ? headline(each) + " fails"
-                                        : headline(each));
+    private static boolean concernsMembers(Condition condition, List<Condition> all) {
+        List<Reason> reasons = all.stream().map(Condition::reason).toList();
+        boolean outage = reasons.stream().anyMatch(OUTAGE::contains);
+        boolean failedMember = reasons.contains(Reason.MEMBER_UNHEALTHY);
+        return switch (condition.reason()) {
+            case SSH_UNREACHABLE -> reasons.contains(Reason.UNREACHABLE);
+            case CERTIFICATE_INVALID ->
+                    reasons.contains(Reason.UNREACHABLE) || reasons.contains(Reason.ACCESS_REFUSED);
+            case DISK_FULL -> ofSameSubject(Reason.MEMBER_UNHEALTHY, condition, all).isPresent();
+            case LIFECYCLE_INCOMPLETE -> condition.subject().isEmpty() && (outage || failedMember);
+            default ->
+                    OUTAGE.contains(condition.reason())
+                            || MEMBERS.contains(condition.reason())
+                            || (outage && isBackupSymptom(condition));
+        };
+    }
+
+    private static boolean needsStore(Condition condition) {
+        return switch (condition.reason()) {
+            case ESCROW_OUTDATED, SPOOL_FULL -> true;
+            case SECONDARY_FAILING -> condition.subject().equals("copy");
+            default -> false;
+        };
+    }
+
+    private static boolean isBackupSymptom(Condition condition) {
+        return condition.concernsBackups()
+                && BACKUP_CAUSES.contains(condition.reason())
+                && !NO_BACKUPS.contains(condition.reason());
+    }
+
+    private static Optional<Condition> ofSameSubject(
+            Reason reason, Condition condition, List<Condition> all) {
+        return all.stream()
+                .filter(each ->
+                        each.reason() == reason && each.subject().equals(condition.subject()))
+                .findFirst();
+    }
+
+    private static Incident of(Reason root, List<Condition> group, Optional<Context> context) {
+        List<Condition> faults = faults(root, group);
         // If no member can be used, their own conditions would only repeat why.
-        var general =
-                causes.stream()
+        boolean general =
+                faults.stream()
                         .anyMatch(each ->
                                 each.reason() == Reason.ACCESS_REFUSED
                                         || each.reason() == Reason.CERTIFICATE_INVALID);
-        var summary =
-                Stream.concat(
-                                general ? Stream.of(causes.getFirst().message()) : merged(causes),
-                                consequences)
-                        .collect(Collectors.joining("; "));
-        // The consequences end with their cause, so only its remedies are listed.
-        var next =
-                causes.stream()
-                        // No member starts on a full disk.
-                        .sorted(Comparator.comparing(each -> each.reason() != Reason.DISK_FULL))
-                        .flatMap(each -> each.remedy().stream())
-                        .collect(Remedy.inOrder())
-                        .ifAny();
+        List<String> causes =
+                general ? List.of(faults.getFirst().message()) : merged(faults).toList();
+        List<String> effects =
+                group.stream()
+                        .filter(each -> !faults.contains(each) && each.reason() != Reason.DISK_LOW)
+                        .map(each ->
+                                each.reason() == Reason.JOB_FAILING
+                                                || each.reason() == Reason.SECONDARY_FAILING
+                                        ? headline(each) + " fails"
+                                        : headline(each))
+                        .toList();
+        String summary =
+                Stream.concat(causes.stream(), effects.stream()).collect(Collectors.joining("; "));
+
+        boolean members = root == Reason.MEMBER_UNHEALTHY;
         Optional<String> impact = Optional.empty();
         if (members) {
             impact = context.map(known -> impact(group, known.view()));
@@ -178,7 +196,72 @@ public record Incident(
         if (members || group.stream().anyMatch(Condition::concernsBackups)) {
             coverage = context.map(known -> known.recovery().restorable());
         }
-        return new Incident(List.copyOf(group), summary, impact, coverage, next);
+        return new Incident(
+                List.copyOf(group),
+                root,
+                causes,
+                effects,
+                summary,
+                impact,
+                coverage,
+                next(faults, group));
+    }
+
+    /// Returns the conditions that follow from no other. An unfinished change explains the most, so
+    /// it comes first.
+    private static List<Condition> faults(Reason root, List<Condition> group) {
+        List<Condition> faults =
+                group.stream()
+                        .filter(each -> isFault(root, each.reason()))
+                        .sorted(
+                                Comparator.comparing(
+                                        each -> each.reason() != Reason.LIFECYCLE_INCOMPLETE))
+                        .toList();
+        return faults.isEmpty() ? group : faults;
+    }
+
+    /// Returns the conditions that follow from no other.
+    public List<Condition> faults() {
+        return faults(root, conditions);
+    }
+
+    private static boolean isFault(Reason root, Reason reason) {
+        if (root != Reason.MEMBER_UNHEALTHY) {
+            return reason == root;
+        }
+        return switch (reason) {
+            case DISK_LOW, NO_FAILURE_TOLERANCE, JOIN_BLOCKED -> false;
+            default -> !BACKUP_CAUSES.contains(reason);
+        };
+    }
+
+    /// Returns the remedy of one fault. The status names the next fault once that one has ended.
+    private static Optional<Remedy> next(List<Condition> faults, List<Condition> group) {
+        List<Condition> candidates =
+                Stream.concat(
+                                faults.stream(),
+                                group.stream().filter(each -> MEMBERS.contains(each.reason())))
+                        .filter(each -> each.remedy().isPresent())
+                        // No member starts on a full disk.
+                        .sorted(Comparator.comparing(each -> each.reason() != Reason.DISK_FULL))
+                        .toList();
+        if (candidates.isEmpty()) {
+            return Optional.empty();
+        }
+        Condition first = candidates.getFirst();
+        return candidates.stream()
+                .filter(each -> each.equals(first) || completesRemedy(first, each))
+                .flatMap(each -> each.remedy().stream())
+                .collect(Remedy.inOrder())
+                .ifAny();
+    }
+
+    private static boolean completesRemedy(Condition first, Condition other) {
+        return switch (other.reason()) {
+            case JOIN_BLOCKED -> other.subject().equals(first.subject());
+            case SEPARATE_CLUSTER -> true;
+            default -> false;
+        };
     }
 
     private static String headline(Condition condition) {
@@ -255,7 +338,7 @@ public record Incident(
             return writes
                     + (reading == 0
                             ? ""
-                            : "; %s serializable reads, which may be stale"
+                            : "; %s possibly stale reads"
                                     .formatted(
                                             Text.count(
                                                     reading,
@@ -274,16 +357,6 @@ public record Incident(
         return view.alarms().isEmpty()
                 ? "reads and writes still work"
                 : "the cluster has quorum, but an alarm is active";
-    }
-
-    /// Returns whether a condition follows from the first. Another member's failure is news of its
-    /// own.
-    public boolean isConsequence(Condition condition) {
-        var first = first();
-        return condition.reason() != first.reason()
-                && (condition.reason() != Reason.MEMBER_UNHEALTHY
-                        || first.reason() != Reason.DISK_FULL
-                        || first.subject().equals(condition.subject()));
     }
 
     /// Returns the most severe condition, which names the incident.

@@ -3,6 +3,7 @@ package dev.quorate.app.status.model;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
+import dev.quorate.ErrorText;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.EndpointView;
@@ -136,7 +137,7 @@ public record MemberStatus(
                         response.map(Answered::raftIndex),
                         response.map(Answered::appliedIndex)),
                 response.map(Answered::alarms).orElse(List.of()),
-                problem,
+                problem.map(ErrorText::plain),
                 response.map(answer -> Math.max(0, view.appliedIndexMax() - answer.appliedIndex())),
                 host.flatMap(HostView::runningSince)
                         .map(start -> Duration.between(start, view.at())));

@@ -73,7 +73,8 @@ record AdoptedRemedies(ClusterFacts facts) {
                             command(Subcommand.MEMBER_REPLACE, name)
                                     .comment("if it keeps crashing, or its data is lost")));
         }
-        return Optional.of(remedy.or(runbook()));
+        return Optional.of(
+                remedy.or(runbook().comment("if it keeps crashing, or its data is lost")));
     }
 
     /// Returns the steps that [#repair] lacks for a learner or a dead member.
@@ -87,7 +88,8 @@ record AdoptedRemedies(ClusterFacts facts) {
         if (!isDown(facts.view(), seen)) {
             return promote(seen);
         }
-        if (seen.member().name().isEmpty()) {
+        if (seen.member().name().isEmpty()
+                || facts.diagnosis().stopped().contains(seen.member().name())) {
             return Remedy.NONE;
         }
         return removeAfter("if %s is lost for good, power it off", seen)

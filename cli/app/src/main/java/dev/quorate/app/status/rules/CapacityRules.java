@@ -71,12 +71,14 @@ final class CapacityRules {
         return Condition.of(reason, member, message)
                 .withRemedy(
                         Remedy.check(
-                                        "free disk space on host %s, or enlarge the volume"
+                                        "free disk space on host %s, or enlarge the volume, and check the status again"
                                                 .formatted(host.name()))
                                 .then(
                                         Subcommand.MEMBER_QUARANTINE_LIST
                                                 .on(facts.name())
-                                                .comment("quarantined data uses space")));
+                                                .comment(
+                                                        "if space is still short: lists old member"
+                                                                + " data")));
     }
 
     static Optional<Condition> notCompacted(ClusterFacts facts) {

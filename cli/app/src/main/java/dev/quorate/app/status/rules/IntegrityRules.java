@@ -116,7 +116,7 @@ final class IntegrityRules {
                     remedy.or(
                             Subcommand.BACKUP_ACCEPT_LOSS
                                     .on(facts.name())
-                                    .comment("give up data that cannot be read"));
+                                    .comment("give up the data, if it still cannot be read"));
         }
         String message =
                 copies.stream()
@@ -230,9 +230,12 @@ final class IntegrityRules {
                                 lost.get().text(),
                                 "--to-file",
                                 "%s.db".formatted(facts.name()))
-                        .comment("the data before the loss")
-                        .then(Subcommand.DR_RUNBOOK.on(facts.name()).comment("how to restore it"))
-                        .then(keep.on(facts.name()).comment("only to keep the new history"));
+                        .comment("saves the data from before the loss")
+                        .then(
+                                Subcommand.DR_RUNBOOK
+                                        .on(facts.name())
+                                        .comment("shows how to restore that file"))
+                        .or(keep.on(facts.name()).comment("only if the rollback was intended"));
         Condition condition = Condition.of(Reason.HISTORY_LOST, message).withRemedy(remedy);
         return Optional.of(recorded ? condition.withSince(lineage.since()) : condition);
     }
@@ -289,7 +292,7 @@ final class IntegrityRules {
                         .then(
                                 Subcommand.BACKUP_ACCEPT_LOSS
                                         .on(facts.name())
-                                        .comment("only to keep the new history"));
+                                        .comment("only if the change was intended"));
         return lineage.change()
                 .map(message ->
                         Condition.of(Reason.NEW_LINEAGE, message)

@@ -77,12 +77,12 @@ public final class LifecycleRules {
                         : Subcommand.DOCTOR
                                 .on(facts.name())
                                 .comment("Quorate needs SSH to stop them");
+        String names = String.join(", ", hosts.stream().map(HostView::name).toList());
         return Optional.of(
                 Condition.of(
                                 Reason.LIFECYCLE_INCOMPLETE,
-                                "members from before the restore may serve old data on: "
-                                        + String.join(
-                                                ", ", hosts.stream().map(HostView::name).toList()))
+                                names,
+                                "members from before the restore may serve old data on: " + names)
                         .withRemedy(remedy));
     }
 

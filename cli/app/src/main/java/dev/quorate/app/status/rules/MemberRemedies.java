@@ -71,6 +71,7 @@ final class MemberRemedies {
             return Subcommand.MEMBER_LOGS
                     .on(facts.name())
                     .with(member.label())
+                    .comment("shows why it exited")
                     .then(forCluster(facts));
         }
         return forCluster(facts);
@@ -92,10 +93,11 @@ final class MemberRemedies {
                             .without(step -> !step.runs(Subcommand.MEMBER_START));
             return start.then(
                             Remedy.check(
-                                    "start any node that is only off, and check the status again;"
-                                            + " if the quorum does not return:"))
-                    .then(Subcommand.DR_RECOVER_QUORUM.on(facts.name()))
-                    .then(runbook);
+                                    "start any node that is only off, and check the status again"))
+                    .then(
+                            Subcommand.DR_RECOVER_QUORUM
+                                    .on(facts.name())
+                                    .comment("only if the quorum does not return"));
         }
         return runbook;
     }
@@ -174,7 +176,7 @@ final class MemberRemedies {
         if (server.isEmpty()) {
             return Subcommand.MEMBER_LOGS.on(cluster).with(member.label());
         }
-        var check = Subcommand.DOCTOR.on(cluster);
+        var check = Subcommand.DOCTOR.on(cluster).comment("checks SSH and the network");
         // If no server is reachable, the cause is probably on this machine.
         if (server.get().answered().isPresent()
                 || view.hosts().stream().noneMatch(HostView::reachable)) {
@@ -193,7 +195,9 @@ final class MemberRemedies {
             return check;
         }
         return check.then(
-                Subcommand.DR_RECOVER_QUORUM.on(cluster).comment("if the hosts are lost"));
+                Subcommand.DR_RECOVER_QUORUM
+                        .on(cluster)
+                        .comment("only if the hosts are lost for good"));
     }
 
     private static Remedy repairCommand(

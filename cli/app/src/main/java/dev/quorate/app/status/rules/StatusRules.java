@@ -141,11 +141,7 @@ public final class StatusRules {
                                         holder.since(),
                                         holder.pid())),
                 RemediationStatus.of(facts.manager(), view.at()),
-                Stream.concat(
-                                CertificateRules.beforeOtherRemedies(facts).stream(),
-                                next(incidents, health).stream())
-                        .collect(Remedy.inOrder())
-                        .ifAny());
+                CertificateRules.beforeOtherRemedies(facts).or(() -> next(incidents, health)));
     }
 
     private static Optional<String> lineage(ClusterFacts facts) {
@@ -163,7 +159,7 @@ public final class StatusRules {
                 .or(() -> first.map(LineageId::text));
     }
 
-    /// Joins the remedies of the incidents behind the verdict, or of the warnings if the cluster is
+    /// Returns the remedy of the worst incident that has one. Warnings wait until the cluster is
     /// healthy.
     private static Optional<Remedy> next(List<Incident> incidents, Health health) {
         return incidents.stream()
@@ -172,7 +168,6 @@ public final class StatusRules {
                                 ? incident.first().needsAttention()
                                 : incident.first().affectsHealth())
                 .flatMap(incident -> incident.next().stream())
-                .collect(Remedy.inOrder())
-                .ifAny();
+                .findFirst();
     }
 }

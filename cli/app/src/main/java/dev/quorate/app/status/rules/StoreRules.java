@@ -105,7 +105,7 @@ public final class StoreRules {
         return Optional.of(
                 Condition.of(
                                 Reason.BACKUPS_MISSING,
-                                "objects that Quorate did not prune were deleted or overwritten in the backup store after %s: %s"
+                                "backups were deleted or overwritten outside Quorate after %s: %s"
                                         .formatted(Text.time(last.intactAt()), loss.get()))
                         .withRemedy(remedy(facts.spec(), last)));
     }

@@ -1,0 +1,155 @@
+package dev.quorate.app.notify;
+
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.Incident;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/// Decides what one channel is told: that an incident has begun, that it got worse, and that it has
+/// ended.
+final class IncidentTracker {
+    /// A job often fails before the probes have confirmed the outage of etcd or of the store.
+    private static final Set<Reason> EARLY_SYMPTOMS =
+            EnumSet.of(
+                    Reason.ARCHIVE_FAILING,
+                    Reason.JOB_FAILING,
+                    Reason.ESCROW_OUTDATED,
+                    Reason.SECONDARY_FAILING);
+
+    /// Longer than a probe of the store may hang.
+    private static final Duration DIAGNOSIS_TIME = Duration.ofSeconds(45);
+
+    private final List<OpenIncident> open;
+    private final boolean repeats;
+
+    /// @param repeats whether the receiver keeps paging for a firing alert, so that its severity
+    ///   must stay true
+    IncidentTracker(List<OpenIncident> open, boolean repeats) {
+        this.open = new ArrayList<>(open);
+        this.repeats = repeats;
+    }
+
+    List<OpenIncident> open() {
+        return List.copyOf(open);
+    }
+
+    /// Returns the alerts to send.
+    List<Alert> update(ClusterCheck check) {
+        List<Condition> active =
+                check.incidents().stream().flatMap(each -> each.conditions().stream()).toList();
+        open.replaceAll(each ->
+                each.cluster().equals(check.cluster()) ? each.checked(active, check.now()) : each);
+        var changes = new ArrayList<>(end(each -> each.findings().isEmpty(), check.now()));
+        for (Incident incident : check.incidents()) {
+            changes.addAll(follow(incident, check));
+        }
+        return changes;
+    }
+
+    /// Ends incidents, and returns their alerts, the latest first.
+    List<Alert> end(Predicate<OpenIncident> ended, Instant now) {
+        List<Alert> alerts =
+                open.stream()
+                        .filter(ended)
+                        .flatMap(each -> each.alerts().reversed().stream())
+                        .map(alert -> alert.endingAt(now))
+                        .toList();
+        open.removeIf(ended);
+        return alerts;
+    }
+
+    private List<Alert> follow(Incident incident, ClusterCheck check) {
+        List<OpenIncident> known =
+                open.stream().filter(each -> each.cluster().equals(check.cluster())).toList();
+        OpenIncident before =
+                known.stream()
+                        .filter(each -> each.hasRootOf(incident))
+                        .findFirst()
+                        .or(() ->
+                                known.stream()
+                                        .filter(each -> each.leadsTo(incident.first()))
+                                        .findFirst())
+                        .orElse(new OpenIncident(List.of(), List.of()));
+        String name =
+                before.alerts().isEmpty()
+                        ? nameOf(incident)
+                        : before.alerts().getFirst().label(Alert.INCIDENT);
+
+        var changes = new ArrayList<Alert>();
+        OpenIncident after = before;
+        for (Condition condition : incident.conditions()) {
+            boolean ofAnother =
+                    !before.has(condition) && known.stream().anyMatch(each -> each.has(condition));
+            boolean news = changes.isEmpty() && before.getsWorseWith(condition, incident);
+            if (ofAnother || (news && canWait(condition, check))) {
+                continue;
+            }
+            Alert alert = Alert.of(check, name, condition, incident);
+            if (news) {
+                changes.add(alert);
+            }
+            if (news || after.hasSent(alert)) {
+                after = after.with(alert);
+            }
+            after = after.with(condition, incident.root());
+        }
+        if (after.alerts().isEmpty()) {
+            return List.of();
+        }
+        if (repeats) {
+            after =
+                    lowered(
+                            after,
+                            Alert.of(check, name, incident.first(), incident),
+                            check.now(),
+                            changes);
+        }
+        if (open.contains(before)) {
+            open.set(open.indexOf(before), after);
+        } else {
+            open.add(after);
+        }
+        return changes;
+    }
+
+    /// Ends the alerts that are more severe than what remains of an incident.
+    private static OpenIncident lowered(
+            OpenIncident incident, Alert current, Instant now, List<Alert> changes) {
+        var kept = new ArrayList<Alert>();
+        for (Alert alert : incident.alerts()) {
+            if (alert.severity().compareTo(incident.severity()) > 0) {
+                changes.add(alert.endingAt(now));
+            } else {
+                kept.add(alert);
+            }
+        }
+        if (kept.isEmpty()) {
+            kept.add(current);
+            changes.addFirst(current);
+        }
+        return new OpenIncident(kept, incident.findings());
+    }
+
+    private static String nameOf(Incident incident) {
+        return incident.root() == Reason.MEMBER_UNHEALTHY ? "Members" : incident.root().text();
+    }
+
+    private static boolean canWait(Condition condition, ClusterCheck check) {
+        boolean recent =
+                condition
+                        .since()
+                        .filter(since ->
+                                Duration.between(since, check.now()).abs().compareTo(DIAGNOSIS_TIME)
+                                        < 0)
+                        .isPresent();
+        return (recent && EARLY_SYMPTOMS.contains(condition.reason()))
+                || check.planned().test(condition);
+    }
+}

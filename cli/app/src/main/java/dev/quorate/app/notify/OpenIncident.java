@@ -1,0 +1,159 @@
+package dev.quorate.app.notify;
+
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.Condition.Severity;
+import dev.quorate.app.status.model.Incident;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// An incident that a channel was told about. It lasts until all its conditions have ended, so its
+/// stages of recovery are no incidents of their own.
+///
+/// @param alerts the first alert, and one for each time that the incident got worse
+record OpenIncident(List<Alert> alerts, List<Finding> findings) {
+    /// A condition that returns within this time has never ended, as when a member keeps crashing.
+    static final Duration QUIET_TIME = Duration.ofSeconds(30);
+
+    /// A condition of the incident. The reasons are text, because a release may rename them.
+    ///
+    /// @param root the reason that explained it when it began
+    record Finding(
+            String reason,
+            String subject,
+            String root,
+            Severity severity,
+            Optional<Instant> endedAt) {
+        boolean is(Condition condition) {
+            return reason.equals(condition.reason().text()) && subject.equals(condition.subject());
+        }
+
+        Finding checked(List<Condition> active, Instant now) {
+            if (active.stream().anyMatch(this::is)) {
+                return new Finding(reason, subject, root, severity, Optional.empty());
+            }
+            return new Finding(reason, subject, root, severity, Optional.of(endedAt.orElse(now)));
+        }
+
+        boolean overAt(Instant now) {
+            return endedAt.isPresent()
+                    && (severity == Severity.INFO
+                            || Duration.between(endedAt.get(), now).abs().compareTo(QUIET_TIME)
+                                    >= 0);
+        }
+    }
+
+    /// Continues an alert that an earlier version has sent.
+    static OpenIncident of(Alert alert) {
+        String reason = alert.label("condition");
+        return new OpenIncident(
+                List.of(alert),
+                List.of(
+                        new Finding(
+                                reason,
+                                alert.label("subject"),
+                                reason,
+                                alert.severity(),
+                                Optional.empty())));
+    }
+
+    String cluster() {
+        return alerts.getFirst().cluster();
+    }
+
+    /// Forgets the findings that have been absent for the quiet time.
+    OpenIncident checked(List<Condition> active, Instant now) {
+        return new OpenIncident(
+                alerts,
+                findings.stream()
+                        .map(each -> each.checked(active, now))
+                        .filter(each -> !each.overAt(now))
+                        .toList());
+    }
+
+    boolean quiet() {
+        return findings.stream().allMatch(each -> each.endedAt().isPresent());
+    }
+
+    boolean has(Condition condition) {
+        return findings.stream().anyMatch(each -> each.is(condition));
+    }
+
+    private boolean has(Reason reason) {
+        return findings.stream().anyMatch(each -> each.reason().equals(reason.text()));
+    }
+
+    boolean hasRootOf(Incident incident) {
+        return findings.stream().anyMatch(each -> each.root().equals(incident.root().text()));
+    }
+
+    /// Returns whether a condition is a known one, or its next stage.
+    boolean leadsTo(Condition condition) {
+        return has(condition)
+                || (condition.reason() == Reason.DISK_FULL && has(Reason.DISK_LOW))
+                || (condition.reason() == Reason.CERTIFICATE_INVALID
+                        && has(Reason.CERTIFICATE_EXPIRING));
+    }
+
+    Severity severity() {
+        return findings.stream()
+                .map(Finding::severity)
+                .max(Comparator.naturalOrder())
+                .orElse(Severity.INFO);
+    }
+
+    /// Returns whether a condition has a higher severity, is another critical fault, or is the
+    /// fault of another member or job.
+    boolean getsWorseWith(Condition condition, Incident incident) {
+        if (findings.isEmpty() || condition.severity().compareTo(severity()) > 0) {
+            return true;
+        }
+        // Members that return from an outage, one by one, show conditions that it has hidden.
+        boolean outage = has(Reason.UNREACHABLE) || has(Reason.QUORUM_LOST);
+        if (outage || has(condition) || !incident.faults().contains(condition)) {
+            return false;
+        }
+        if (condition.subject().isEmpty()) {
+            return condition.severity() == Severity.CRITICAL;
+        }
+        return findings.stream().noneMatch(each -> each.subject().equals(condition.subject()));
+    }
+
+    OpenIncident with(Condition condition, Reason root) {
+        if (findings.stream()
+                .anyMatch(each ->
+                        each.is(condition)
+                                && each.severity().compareTo(condition.severity()) >= 0)) {
+            return this;
+        }
+        var added =
+                new Finding(
+                        condition.reason().text(),
+                        condition.subject(),
+                        root.text(),
+                        condition.severity(),
+                        Optional.empty());
+        return new OpenIncident(
+                alerts, Stream.concat(findings.stream(), Stream.of(added)).toList());
+    }
+
+    boolean hasSent(Alert alert) {
+        return alerts.stream().anyMatch(each -> each.labels().equals(alert.labels()));
+    }
+
+    /// Adds an alert, or updates its text.
+    OpenIncident with(Alert alert) {
+        var all = new ArrayList<>(alerts);
+        all.replaceAll(each -> each.labels().equals(alert.labels()) ? alert : each);
+        if (!hasSent(alert)) {
+            all.add(alert);
+        }
+        return new OpenIncident(all, findings);
+    }
+}

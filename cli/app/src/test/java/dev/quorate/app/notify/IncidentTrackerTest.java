@@ -1,0 +1,170 @@
+package dev.quorate.app.notify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.Incident;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// Tests which changes of an incident are sent. The daemon restarts before every check.
+class IncidentTrackerTest {
+    private static final Condition LOST = Condition.of(Reason.QUORUM_LOST, "quorum is lost");
+    private static final Condition LAST = Condition.of(Reason.NO_FAILURE_TOLERANCE, "no tolerance");
+    private static final Condition RPO = Condition.of(Reason.RPO_MISSED, "RPO is 2m");
+    private static final Condition STORE = Condition.of(Reason.STORE_UNREACHABLE, "no store");
+    private static final Condition ARCHIVE =
+            Condition.of(Reason.ARCHIVE_FAILING, "archiving is failing");
+    private static final ReceiverUrl URL = ReceiverUrl.parse("http://127.0.0.1:1");
+
+    @TempDir Path state;
+    private Channel channel = new Channel.Webhook(URL);
+    private Instant now = Instant.parse("2026-01-01T12:00:00Z");
+    private Set<Condition> planned = Set.of();
+
+    @Test
+    void outageThatGrowsAndHealsInStagesHasOneResolution() {
+        lasts(60, down("a"), LAST);
+        lasts(60, LOST, down("a"), down("b"), ARCHIVE);
+        lasts(60, Condition.of(Reason.UNREACHABLE, "silence"), RPO, ARCHIVE);
+        lasts(60, down("c"), LAST, RPO, ARCHIVE);
+        lasts(60, ARCHIVE);
+        assertThat(sent()).containsExactly("firing MemberUnhealthy a", "firing QuorumLost");
+
+        lasts(30);
+
+        assertThat(sent()).hasSize(3).endsWith("resolved QuorumLost, MemberUnhealthy a");
+    }
+
+    @Test
+    void memberThatKeepsCrashingIsOneIncident() {
+        for (int crash = 0; crash < 3; crash++) {
+            lasts(5, down("a"), LAST);
+            lasts(20);
+        }
+
+        assertThat(sent()).containsExactly("firing MemberUnhealthy a");
+    }
+
+    @Test
+    void secondMemberOfFiveIsWorse() {
+        lasts(60, down("a"));
+        lasts(60, down("a"), down("b"), LAST);
+
+        assertThat(sent()).containsExactly("firing MemberUnhealthy a", "firing MemberUnhealthy b");
+    }
+
+    @Test
+    void relapseAfterAPartialRecoveryIsSent() {
+        lasts(60, LOST, down("a"), down("b"));
+        lasts(60, down("a"), LAST);
+        lasts(60, LOST, down("a"), down("b"));
+
+        assertThat(sent()).containsExactly("firing QuorumLost", "firing QuorumLost");
+    }
+
+    @Test
+    void alertmanagerDoesNotKeepPagingForAQuorumThatIsBack() {
+        channel = new Channel.Alertmanager(URL);
+
+        lasts(60, LOST, down("a"), down("b"));
+        lasts(60, down("a"), LAST);
+
+        assertThat(sent())
+                .containsExactly(
+                        "firing QuorumLost", "firing MemberUnhealthy a", "resolved QuorumLost");
+    }
+
+    @Test
+    void symptomWaitsForItsCause() {
+        lasts(40, ARCHIVE.withSince(now));
+        lasts(60, ARCHIVE, STORE, Condition.of(Reason.ESCROW_OUTDATED, "no escrow"));
+        lasts(60, ARCHIVE, STORE, RPO);
+        lasts(60, RPO);
+        lasts(30);
+
+        assertThat(sent())
+                .containsExactly(
+                        "firing StoreUnreachable",
+                        "firing RpoMissed",
+                        "resolved RpoMissed, StoreUnreachable");
+    }
+
+    @Test
+    void olderIncidentOutlastsAnOutage() {
+        lasts(60, ARCHIVE.withSince(now));
+        lasts(60, LOST, ARCHIVE);
+        lasts(60, ARCHIVE);
+
+        assertThat(sent())
+                .containsExactly(
+                        "firing ArchiveFailing", "firing QuorumLost", "resolved QuorumLost");
+    }
+
+    @Test
+    void diskThatFillsUpIsOneIncident() {
+        Condition low = Condition.of(Reason.DISK_LOW, "a", "almost full");
+        Condition full = Condition.of(Reason.DISK_FULL, "a", "full");
+
+        lasts(60, low);
+        lasts(60, low, full);
+        lasts(60, low, full, down("a"), LAST);
+        lasts(10, down("a"), LAST);
+        lasts(30);
+
+        assertThat(sent())
+                .containsExactly(
+                        "firing DiskLow a", "firing DiskFull a", "resolved DiskFull a, DiskLow a");
+    }
+
+    @Test
+    void plannedWorkHidesNeitherAnotherFaultNorItsOwnFailure() {
+        planned = Set.of(down("a"), LAST);
+        lasts(60, down("a"));
+        assertThat(sent()).isEmpty();
+
+        lasts(60, down("a"), down("b"), LAST);
+        planned = Set.of();
+        lasts(60, down("a"), down("b"), LAST);
+
+        assertThat(sent()).containsExactly("firing MemberUnhealthy b", "firing MemberUnhealthy a");
+    }
+
+    private static Condition down(String member) {
+        return Condition.of(Reason.MEMBER_UNHEALTHY, member, member + " is down");
+    }
+
+    private void lasts(int seconds, Condition... conditions) {
+        List<Incident> incidents = Incident.of(List.of(conditions), Optional.empty());
+        for (Instant time : List.of(now, now.plusSeconds(seconds))) {
+            new Outbox(state, channel)
+                    .update(
+                            new ClusterCheck(
+                                    "prod", incidents, planned::contains, DaemonConfig.NONE, time));
+        }
+        now = now.plusSeconds(seconds);
+    }
+
+    private List<String> sent() {
+        return new Outbox(state, channel)
+                .notifications().stream().map(IncidentTrackerTest::describe).toList();
+    }
+
+    private static String describe(List<Alert> alerts) {
+        return alerts.getFirst().status()
+                + " "
+                + alerts.stream()
+                        .map(alert ->
+                                (alert.label("condition") + " " + alert.label("subject")).strip())
+                        .collect(Collectors.joining(", "));
+    }
+}
