@@ -3,7 +3,7 @@
 
 # Each entry is a program and its Debian package.
 SMOKE_TOOLS=(chromium:chromium debootstrap:debootstrap ip:iproute2 ssh:openssh-client pgrep:procps)
-FULL_TOOLS=("${SMOKE_TOOLS[@]}" age:age zstd:zstd jq:jq zsh:zsh rpmbuild:rpm gpg:gnupg mkfs.ext4:e2fsprogs)
+FULL_TOOLS=("${SMOKE_TOOLS[@]}" age:age zstd:zstd jq:jq zsh:zsh rpmbuild:rpm gpg:gnupg mkfs.ext4:e2fsprogs python3:python3)
 
 # This link points to the temporary directory of the current run, or of a run that was killed.
 SCRATCH_LINK=target/tests/scratch
@@ -34,6 +34,10 @@ install_tools() {
     for tool; do
         command -v "${tool%:*}" >/dev/null || missing+=("${tool#*:}")
     done
+    # This package has no program of its own.
+    if [[ $* = *python3:* ]] && ! python3 -c 'import ensurepip' 2>/dev/null; then
+        missing+=(python3-venv)
+    fi
     if [ ${#missing[@]} != 0 ] && ! install_package "${missing[@]}"; then
         say "Some tests will fail or be skipped. To run them: sudo apt-get install ${missing[*]}"
     fi

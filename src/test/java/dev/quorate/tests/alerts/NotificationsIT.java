@@ -96,7 +96,9 @@ class NotificationsIT {
                             receiver.await("/rules", QUORUM_LOST, "firing")
                                     .at("/annotations/runbook_url")
                                     .asString())
-                    .endsWith("#quorum-is-lost");
+                    .endsWith("/conditions.md#quorumlost");
+            assertThat(own.at("/annotations/runbook_url").asString())
+                    .endsWith("/conditions.md#quorumlost");
             receiver.await("/rules", "EtcdMajorityDown", "firing");
             assertThat(receiver.alerts("/hook", "QuorateArchiveFailing")).isEmpty();
             assertThat(receiver.alerts("/hook", "QuorateNoFailureTolerance")).isEmpty();

@@ -38,6 +38,7 @@ class StoredFormatsTest {
                     "backup.capture.SnapshotEnd",
                     "backup.history.HistoryFindings",
                     "backup.history.HistoryFindings$Accepted",
+                    "backup.history.OwnHistory$Compared",
                     "backup.history.OwnHistory$Snapshots",
                     "backup.history.OwnHistory$Watch",
                     "backup.repository.Escrow$LastUpload",
@@ -81,6 +82,7 @@ class StoredFormatsTest {
                     "manager.state.ManagerIdentity",
                     "restore.RestoreCheckpoint",
                     "restore.RestoreRates",
+                    "restore.statefulset.RestoreAnnotation",
                     "restore.drill.LatestDrill",
                     "restore.drill.RestoreReadiness");
 

@@ -29,7 +29,8 @@ class DocumentationSiteIT {
 
     @Test
     void siteFindsAndShowsPagesWithoutOtherServers() throws Exception {
-        shell(Guide.ROOT).succeed(".github/site/build " + ShellText.quoted(directory + "/quorate"));
+        Workstation.withoutTools(Guide.ROOT)
+                .succeed(".github/site/build " + ShellText.quoted(directory + "/quorate"));
         HttpServer server =
                 SimpleFileServer.createFileServer(
                         new InetSocketAddress("127.0.0.1", 0),
@@ -84,7 +85,7 @@ class DocumentationSiteIT {
 
     @Test
     void brokenLinksAndAnchorsFailTheBuild() throws IOException {
-        Workstation shell = shell(directory);
+        Workstation shell = Workstation.withoutTools(directory);
         shell.succeed(
                 "cp -r %s/{.github,LICENSE} .; mkdir docs; touch README.md"
                         .formatted(ShellText.quoted(Guide.ROOT.toString())));
@@ -102,15 +103,10 @@ class DocumentationSiteIT {
     void refusesToReplaceOtherFiles() throws IOException {
         Path file = Files.createFile(directory.resolve("notes"));
 
-        shell(Guide.ROOT)
+        Workstation.withoutTools(Guide.ROOT)
                 .run(".github/site/build " + ShellText.quoted(directory.toString()))
                 .expect(2);
 
         assertThat(file).exists();
-    }
-
-    /// Passes on the location of the cache and pip's settings.
-    private static Workstation shell(Path directory) {
-        return Workstation.withoutTools(directory).with(System.getenv());
     }
 }

@@ -246,6 +246,22 @@ class HelmChartTest {
     }
 
     @Test
+    void rulesLinkToTheConfiguredPage() {
+        String page = "https://example.com/conditions.html";
+
+        JsonNode rules =
+                only(
+                        render(
+                                "-f endpoints -f everything --set prometheusRule.runbookUrl="
+                                        + page),
+                        "PrometheusRule");
+
+        assertThat(rules.findValuesAsString("runbook_url"))
+                .contains(page + "#quorumlost", page + "#{{ $labels.reason | toLower }}")
+                .allMatch(url -> url.startsWith(page + "#"));
+    }
+
+    @Test
     void keepsAGeneratedKeyAndPrintsItsFingerprint() throws IOException {
         var output = workstation.succeed("helm install prod $CHART --dry-run=client -f endpoints");
         var secret =

@@ -25,8 +25,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /// Reads the state directory and the repository of each release, which
 /// `src/test/compatibility/write` has written.
@@ -93,6 +96,27 @@ class CompatibilityIT {
                                                 .formatted(directory, trusted))
                                 .toString())
                 .contains("Would recover");
+    }
+
+    /// A new kind of object needs a step in `src/test/compatibility/write`, and a fixture of the
+    /// coming release.
+    @Test
+    void newestFixtureHasEveryKindOfObject() throws IOException {
+        List<String> files = shell("tar -tf '%s'".formatted(releases().getLast())).lines().toList();
+        String layout = Guide.read("docs/reference/formats.md").section("Layout").text();
+
+        var missing = new ArrayList<String>();
+        for (MatchResult row :
+                Pattern.compile("(?m)^\\| `([a-z]\\S+)`").matcher(layout).results().toList()) {
+            String pattern = "store/prod/" + row.group(1).replaceAll("[A-Z]+", "[^/]+");
+            if (files.stream().noneMatch(file -> file.matches(pattern))) {
+                missing.add(row.group(1));
+            }
+        }
+
+        // These need a kubeadm node and a clone. SignedDocumentsTest pins their bytes instead.
+        assertThat(missing)
+                .containsOnly("control-plane/NODE/TIME.json", "lineages/choice-SEQUENCE.json");
     }
 
     /// Allows added fields, and other wording in messages.

@@ -104,7 +104,7 @@ class StatefulSetRestoreIT {
     }
 
     @Test
-    void resumesInANewPodAndReplacesASeparateLog() throws Exception {
+    void resumesInAnotherPodAndReplacesASeparateLog() throws Exception {
         var etcd = kubernetes.etcd("resume", WAL_VOLUME);
         var release = HelmRelease.of(kubernetes, etcd).with(NAMED).with(RIGHTS);
         release.install();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Gap;
@@ -12,6 +13,7 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.catalog.VerificationRecord;
+import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.Successions;
 import dev.quorate.certs.SigningKey;
@@ -68,6 +70,18 @@ class SignedDocumentsTest {
                 {"clusterId":"cdf818194e3a8c32","format":1,"lineage":"cdf818194e3a8c32-00ff",
                 "openedAt":"2026-01-02T12:00:00Z",
                 "parent":{"cluster":"old","forkRevision":12,"lineage":"00000000000000ff-ab"},"token":"prod-00ff"}
+                """),
+        CHOICE(
+                BranchChoice.class,
+                """
+                {"abandoned":["cdf818194e3a8c32-11ee"],"at":"2026-01-02T12:00:00.250Z",
+                "chosen":"cdf818194e3a8c32-00ff","format":1,"sequence":2,"user":"ops"}
+                """),
+        CONTROL_PLANE(
+                ControlPlaneFiles.Version.class,
+                """
+                {"check":"SHA256","cluster":"prod","content":"YWdl","format":1,"node":"h1",
+                "recipients":["age1a"],"savedAt":"2026-01-02T12:00:00.250Z"}
                 """),
         GAP(
                 Gap.class,

@@ -309,7 +309,7 @@ class WebServerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "GET /", "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n"})
-    void idleConnectionsDoNotBlockANewRequest(String sent) throws IOException {
+    void idleConnectionsDoNotBlockAnotherRequest(String sent) throws IOException {
         var idle = new ArrayList<Socket>();
         try {
             for (int i = 0; i < 2 * WebServer.MAX_CONNECTIONS; i++) {

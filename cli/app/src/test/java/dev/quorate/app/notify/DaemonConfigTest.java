@@ -81,6 +81,8 @@ class DaemonConfigTest {
                     notifications: [{command: [page-me, s3cret]}]         | not an absolute path
                     notifications: [{command: /bin/true}]                 | expected a non-empty list
                     notifications: [{}]                                   | has no channel
+                    runbookUrl: "https://h/conditions.html#top"           | without a fragment
+                    runbookUrl: conditions.html                           | is not an http, https or file URL
                     heartbeat: {url: "http://h/s3cret", every: 0s}        | is shorter than 1s
                     heartbeat: {url: "http://h/s3cret", enabled: true}    | valid keys in heartbeat are url, every
                     labels: {cluster: prod}                               | is reserved

@@ -35,7 +35,7 @@ public record ScratchAccount(int id) {
     /// Precedes the original path in the arguments of a program.
     static final String PREFIX = "/proc/self/cwd";
 
-    /// Debian and systemd assign neither ID. Unlike `nobody`, no other service shares them.
+    /// Debian and systemd assign neither ID. Unlike 65534, no other service shares them.
     private static final int SCRATCH = 65_520;
 
     /// The user ID for binaries that were copied from a member.
