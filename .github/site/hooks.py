@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import File
 
 HERE = Path(__file__).resolve().parent
@@ -70,6 +71,8 @@ def indent_lists(markdown):
     return "\n".join(lines)
 
 
-def on_page_content(html, **_):
-    """Removes the backslash that GitHub needs before a pipe in a table, even in code."""
+def on_page_content(html, page, **_):
+    if "|---|" in html:
+        raise PluginError(f"{page.file.src_uri} has a table that is not rendered; put a blank line before it")
+    # In a table, GitHub needs a backslash before a pipe, even in code.
     return re.sub(r"<td.*?</td>", lambda cell: cell[0].replace("\\|", "|"), html)

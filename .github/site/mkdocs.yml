@@ -15,7 +15,7 @@ theme:
   name: material
   # The site loads nothing from other servers.
   font: false
-  features: [content.code.copy, navigation.indexes, search.highlight]
+  features: [navigation.indexes, search.highlight]
   palette:
     - {media: "(prefers-color-scheme: light)", scheme: default}
     - {media: "(prefers-color-scheme: dark)", scheme: slate}
