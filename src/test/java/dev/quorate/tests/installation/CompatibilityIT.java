@@ -78,9 +78,10 @@ class CompatibilityIT {
         var commands = Files.readAllLines(directory.resolve("commands"));
         assertThat(commands).isNotEmpty();
         for (var i = 0; i < commands.size(); i++) {
+            int exitCode = Integer.parseInt(shell("cat expected/" + i + ".exit"));
             assertContains(
                     commands.get(i) + ": ",
-                    run("state", commands.get(i) + " -o json").expect(0).json(),
+                    run("state", commands.get(i) + " -o json").expect(exitCode).json(),
                     JsonMapper.shared().readTree(directory.resolve("expected/" + i + ".json")));
         }
         run("state", "backup verify -c prod --all").expect(0);
