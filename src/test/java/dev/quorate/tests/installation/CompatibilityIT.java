@@ -25,8 +25,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /// Reads the state directory and the repository of each release, which
 /// `src/test/compatibility/write` has written.
@@ -75,9 +78,10 @@ class CompatibilityIT {
         var commands = Files.readAllLines(directory.resolve("commands"));
         assertThat(commands).isNotEmpty();
         for (var i = 0; i < commands.size(); i++) {
+            int exitCode = Integer.parseInt(shell("cat expected/" + i + ".exit"));
             assertContains(
                     commands.get(i) + ": ",
-                    run("state", commands.get(i) + " -o json").expect(0).json(),
+                    run("state", commands.get(i) + " -o json").expect(exitCode).json(),
                     JsonMapper.shared().readTree(directory.resolve("expected/" + i + ".json")));
         }
         run("state", "backup verify -c prod --all").expect(0);
@@ -93,6 +97,27 @@ class CompatibilityIT {
                                                 .formatted(directory, trusted))
                                 .toString())
                 .contains("Would recover");
+    }
+
+    /// A new kind of object needs a step in `src/test/compatibility/write`, and a fixture of the
+    /// coming release.
+    @Test
+    void newestFixtureHasEveryKindOfObject() throws IOException {
+        List<String> files = shell("tar -tf '%s'".formatted(releases().getLast())).lines().toList();
+        String layout = Guide.read("docs/reference/formats.md").section("Layout").text();
+
+        var missing = new ArrayList<String>();
+        for (MatchResult row :
+                Pattern.compile("(?m)^\\| `([a-z]\\S+)`").matcher(layout).results().toList()) {
+            String pattern = "store/prod/" + row.group(1).replaceAll("[A-Z]+", "[^/]+");
+            if (files.stream().noneMatch(file -> file.matches(pattern))) {
+                missing.add(row.group(1));
+            }
+        }
+
+        // These need a kubeadm node and a clone. SignedDocumentsTest pins their bytes instead.
+        assertThat(missing)
+                .containsOnly("control-plane/NODE/TIME.json", "lineages/choice-SEQUENCE.json");
     }
 
     /// Allows added fields, and other wording in messages.
