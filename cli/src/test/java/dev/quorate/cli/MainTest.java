@@ -30,7 +30,7 @@ class MainTest {
 
         assertThat(result.exit()).isEqualTo(1);
         assertThat(result.err())
-                .contains("error: StackOverflowError: too deep\n")
+                .contains("error: internal error: stack overflow: too deep\n")
                 .doesNotContain("\tat ");
     }
 
@@ -48,7 +48,9 @@ class MainTest {
         try {
             assertThat(process.onExit().get().exitValue()).isEqualTo(1);
             assertThat(new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8))
-                    .isEqualTo("error: thread \"worker\" failed: OutOfMemoryError: Metaspace\n");
+                    .isEqualTo(
+                            "error: thread \"worker\" failed: internal error: out of memory:"
+                                    + " Metaspace\n");
         } finally {
             process.destroyForcibly();
         }

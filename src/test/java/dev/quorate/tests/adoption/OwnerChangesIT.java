@@ -210,7 +210,7 @@ class OwnerChangesIT {
 
             await(
                     "a third lineage",
-                    () -> prod.status().out().replaceAll("\\s+", " "),
+                    () -> prod.status("-o", "wide").words(),
                     text -> text.contains("its ID changed"));
             prod.assertArchivesWrites();
             assertThat(prod.lineage()).doesNotStartWith(first.substring(0, 16));
@@ -262,7 +262,8 @@ class OwnerChangesIT {
                     .contains("continuity after revision 3 is unverified");
 
             etcd.recreate();
-            assertThat(prod.status().expect(4).out()).contains("lost its data", "is unverified");
+            assertThat(prod.status("-o", "wide").expect(4).words())
+                    .contains("lost its data", "is unverified");
             quorate.run("backup", "now", "-c", "prod").expect(3);
             prod.status().expect(4);
             quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");

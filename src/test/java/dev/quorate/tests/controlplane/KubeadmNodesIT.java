@@ -103,7 +103,7 @@ class KubeadmNodesIT {
                         .atMost(Duration.ofMinutes(1))
                         .until(
                                 () -> run("cluster status prod"),
-                                run -> run.out().contains("expired at"));
+                                run -> run.words().contains("expired at"));
 
         run(remedy(status.out() + status.err(), "cluster adopt") + " --yes").expect(0);
 

@@ -101,7 +101,7 @@ public class KubeadmRebuildIT {
                     .contains("system:serviceaccount:default:default");
             // The original nodes had no CNI configuration, so this status is not from the backup.
             h1.succeed(kubectl + "wait --for=condition=Ready node/h1 node/h2 --timeout 3m");
-            assertThat(run(next, "cluster status prod").out())
+            assertThat(run(next, "cluster status prod -o wide").words())
                     .doesNotContain("control plane files");
 
             rebuildsOneNodeWithExpiredCertificates(RESTORE + "--to-snapshot " + early + identity);
@@ -110,16 +110,16 @@ public class KubeadmRebuildIT {
 
     /// Returns a backup from before the key rotation.
     private String savesFilesOnceEnabled(String recipient) throws Exception {
-        assertThat(run(lost, "cluster status prod").out())
+        assertThat(run(lost, "cluster status prod -o wide").words())
                 .contains("control plane files are not saved", "--escrow-recipient");
         assertThat(versions()).isEmpty();
         run(lost, "cluster apply -c prod --yes --escrow-recipient " + recipient).expect(0);
-        assertThat(run(lost, "cluster status prod").out())
+        assertThat(run(lost, "cluster status prod -o wide").words())
                 .contains("has not read the control plane files yet");
         var daemon = lost.start("daemon", "run", "--listen", "127.0.0.1:" + TestPorts.free());
         await(
                 "the daemon to save the files",
-                () -> lost.run("cluster", "status", "prod").out(),
+                () -> lost.run("cluster", "status", "prod", "-o", "wide").words(),
                 status -> !status.contains("control plane files"));
         daemon.kill();
         var backup = run(lost, "backup now -c prod -o json").expect(0).json().path("id").asString();
@@ -195,7 +195,7 @@ public class KubeadmRebuildIT {
         run(next, "host trust -c prod --replace h2 --yes").expect(0);
         run(next, "backup now -c prod");
         assertThat(versions()).as("an empty node keeps its last version").isEqualTo(saved);
-        assertThat(words(run(next, "cluster status prod")))
+        assertThat(words(run(next, "cluster status prod -o wide")))
                 .contains("files of node h2: it is empty");
 
         var restore = accepting(requested);

@@ -40,7 +40,7 @@ class KubeadmRecoveryIT {
             await().atMost(DEADLINE)
                     .until(() -> run("cluster status prod").out().contains("1/1 healthy"));
 
-            assertThat(run("cluster status prod").out())
+            assertThat(run("cluster status prod -o wide").out())
                     .doesNotContain("HEALTHY")
                     .containsIgnoringWhitespaces("an empty cluster");
             run(RECOVER).expectRefusal(6, "--from MEMBER");

@@ -68,7 +68,7 @@ class HelmInstallIT {
 
             var upgraded = release.with("cluster: {spec: {objectives: {rpo: 17m}}}").install();
             release.awaitArchived(etcd.revision());
-            assertThat(release.run("cluster", "status", "prod").out()).contains("objective 17m");
+            assertThat(release.run("cluster", "status", "prod").words()).contains("objective 17m");
             assertThat(printed(upgraded, "quorate restore"))
                     .isEqualTo(printed(notes, "quorate restore"));
 
@@ -256,7 +256,7 @@ class HelmInstallIT {
                                         "127.0.0.1:2379", "127.0.0.1:9000", "Connection refused"));
         // Each condition is logged once, and the volume keeps it.
         release.replacePod();
-        assertThat(release.run("cluster", "status", "prod").expect(10).out())
+        assertThat(release.run("cluster", "status", "prod", "-o", "wide").expect(10).out())
                 .contains("127.0.0.1:2379", "127.0.0.1:9000");
         assertThat(
                         release.run("restore", "run", "-c", "prod", "--latest", "--in-place")

@@ -115,7 +115,7 @@ class NoexecIT {
 
         var daemon = start(WITHOUT_LIBRARY, "daemon run --listen off");
         assertThat(daemon.awaitCondition(() -> archive().contains(problem))).isTrue();
-        assertThat(quorate.run("cluster", "status", "dev").out())
+        assertThat(quorate.run("cluster", "status", "dev", "-o", "wide").words())
                 .contains("archiving is failing: " + problem);
         assertThat(
                         daemon.awaitCondition(() ->

@@ -94,7 +94,8 @@ class InvalidCertificatesIT {
         var remedy =
                 RemedyJson.text(
                         quorate.run("cluster", "status", "dev", "-o", "json").json().path("next"));
-        assertThat(text(status)).contains("Next: " + remedy.replaceAll("\\s+", " "));
+        assertThat(text(status).replace("Then: ", ""))
+                .contains("Next: " + remedy.replaceAll("\\s+", " "));
         var apply =
                 quorate.run("cluster", "apply", "-c", "dev", "--yes")
                         .expectRefusal(6, "TLS connections fail");

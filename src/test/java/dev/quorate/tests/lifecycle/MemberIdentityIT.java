@@ -44,7 +44,7 @@ class MemberIdentityIT {
                             "quorum lost",
                             "the data of amnesia-1, amnesia-2 is missing",
                             "Nothing was changed.",
-                            "recover the hosts",
+                            "check whether the missing data still exists",
                             "quorate restore plan -c amnesia");
             expectNothingStarted(cluster, List.of("local-1", "local-2", "local-3"));
 

@@ -136,7 +136,7 @@ class StatefulSetRestoreIT {
 
         var status = release.run("cluster", "status", "prod");
         var resume =
-                Pattern.compile("quorate (restore run .*?)  # resume it")
+                Pattern.compile("quorate (restore run .*?)\\s+# resume it")
                         .matcher(status.out() + status.err());
         assertThat(resume.find()).as(status.toString()).isTrue();
         assertThat(succeed(release, resume.group(1) + " --confirm prod").err())

@@ -78,7 +78,7 @@ class SurvivorIT {
         assertThat(plan.path("source").asString()).isEqualTo("dev-1");
         assertSource(plan, "dev-1", last, "exact");
         assertThat(source(plan, "backup").hasNonNull("verdict")).isFalse();
-        assertThat(plan.path("notes").toString()).doesNotContain("are lost");
+        assertThat(plan.required("sourceLacks")).isEmpty();
         var restored = run(restore + directory + " -o json").expect(0).json();
         assertThat(restored.path("verification").path("revision").asLong()).isEqualTo(last);
     }

@@ -111,7 +111,7 @@ class ConditionsIT {
         var one = quorate.run("cluster", "status").expect(3);
         assertThat(one.out())
                 .containsPattern(
-                        follower.path("name").asString() + " +\\S+ +- +unreachable +- +- +-");
+                        follower.path("name").asString() + " +\\S+ +\\S+ +- +unreachable +- +- +-");
         assertThat(one.err()).contains("timed out").doesNotContain("apply", "replace", "restart");
 
         for (var process : cluster.memberProcesses()) {

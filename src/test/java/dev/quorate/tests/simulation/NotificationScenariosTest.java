@@ -89,7 +89,7 @@ class NotificationScenariosTest {
         Story.play(story -> {
             var monitor = new Monitor(story.deployment);
 
-            story.deployment.wipe(1, false);
+            story.deployment.wipe(3, false);
             story.deployment.pass(5);
             story.deployment.wipe(2, false);
             story.deployment.pass(20);

@@ -117,6 +117,7 @@ class RecoveryScenariosTest {
             assertThat(story.run("dr recover-quorum --from prod-1").expect(2).err())
                     .contains("the data is missing");
             assertThat(story.run("dr recover-quorum").expect(0).err())
+                    .containsSubsequence("Data loss  Writes", "SOURCE", "Target")
                     .contains("from prod-3", "Writes that never reached prod-3 are lost");
             assertThat(story.keys()).containsAll(before);
         });

@@ -370,7 +370,9 @@ class StatusScenariosTest {
             story.run("cluster destroy").expect(137);
 
             assertThat(story.run("cluster status").err())
-                    .contains("# finish it", "# or keep the cluster");
+                    .contains(
+                            "# finish it",
+                            "Or:   quorate cluster apply -c prod  # keep the cluster");
         });
     }
 

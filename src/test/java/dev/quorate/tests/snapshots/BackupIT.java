@@ -434,7 +434,7 @@ class BackupIT {
         put("status", 1);
         quorate("backup", "now", "-c", "dev").expect(0);
 
-        assertThat(quorate("cluster", "status", "dev").out())
+        assertThat(quorate("cluster", "status", "dev").out().replaceAll("\\s+", " "))
                 .contains("; last ")
                 .contains("ago")
                 .contains("(verified: hashkv)");

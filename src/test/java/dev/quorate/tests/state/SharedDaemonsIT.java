@@ -521,7 +521,7 @@ class SharedDaemonsIT {
         first.succeed("certs", "rotate-ca", "start", "-c", "prod", "--yes");
         first.succeed("certs", "rotate-ca", "finish", "-c", "prod", "--confirm", "prod");
         state.etcd().restore(backup, "--bump-revision=100000", "--mark-compacted");
-        assertThat(first.run("cluster", "status", "prod").out()).contains("TLS failed");
+        assertThat(first.run("cluster", "status", "prod").words()).contains("TLS failed");
 
         // The procedure of the guide.
         var repair = directory.resolve("repair");

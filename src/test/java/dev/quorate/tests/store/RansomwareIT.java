@@ -224,7 +224,7 @@ class RansomwareIT {
         for (var value : List.of("first", "second", "third")) {
             values.put(archive(value), value);
         }
-        assertThat(run("cluster status -c prod").out())
+        assertThat(run("cluster status -c prod -o wide").out())
                 .contains("versioned, locked for 30 days")
                 .doesNotContain("CRITICAL");
         assertThat(run("doctor").out())
@@ -239,7 +239,7 @@ class RansomwareIT {
                 .contains("critical", "backup 2")
                 .containsPattern("revision.* " + values.lastKey());
         var status = run("cluster status -c prod").expect(4);
-        run(first("quorate (backup status .*?)  #", status.out() + status.err())).expect(0);
+        run(first("quorate (backup status .*?)\\s+#", status.out() + status.err())).expect(0);
         for (var revision : values.keySet()) {
             var file = directory.resolve(revision + ".db");
             onNewMachine(

@@ -10,19 +10,44 @@ sealed interface WatchOutcome {
     record Stopped() implements WatchOutcome {}
 
     /// The member or the connection failed. Another member may work.
-    record Lost(String reason) implements WatchOutcome {}
+    record Lost(String reason) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return reason;
+        }
+    }
 
     /// The next revisions were compacted.
-    record Compacted(long compactRevision) implements WatchOutcome {}
+    record Compacted(long compactRevision) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return "etcd has compacted its history up to revision " + compactRevision;
+        }
+    }
 
     /// The lag is so large that a new snapshot costs the cluster less than catching up.
-    record TooFarBehind(long clusterRevision) implements WatchOutcome {}
+    record TooFarBehind(long clusterRevision) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return "the archive is too far behind revision " + clusterRevision;
+        }
+    }
 
     /// The watch is open, but has delivered no complete revision for minutes.
-    record Stalled(String reason) implements WatchOutcome {}
+    record Stalled(String reason) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return reason;
+        }
+    }
 
     /// The watch skipped revisions.
-    record Skipped(long expected, long found) implements WatchOutcome {}
+    record Skipped(long expected, long found) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return "the watch delivered revision %d instead of %d".formatted(found, expected);
+        }
+    }
 
     /// The cluster's history differs from the archive.
     ///
@@ -61,7 +86,12 @@ sealed interface WatchOutcome {
     }
 
     /// A snapshot has moved this manager to another lineage.
-    record Superseded() implements WatchOutcome {}
+    record Superseded() implements WatchOutcome {
+        @Override
+        public String toString() {
+            return "a snapshot has begun another lineage";
+        }
+    }
 
     /// The watch must be opened again. Nothing has failed.
     record Reopen() implements WatchOutcome {}
@@ -69,5 +99,10 @@ sealed interface WatchOutcome {
     /// The spool reached its size limit because uploads are not keeping up.
     ///
     /// @param discardedBytes at least the size of the revision that was partly received
-    record SpoolFull(String cause, long discardedBytes) implements WatchOutcome {}
+    record SpoolFull(String cause, long discardedBytes) implements WatchOutcome {
+        @Override
+        public String toString() {
+            return cause;
+        }
+    }
 }

@@ -4,6 +4,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 
+import dev.quorate.ErrorText;
+
 import tools.jackson.databind.json.JsonMapper;
 
 import java.nio.charset.StandardCharsets;
@@ -71,7 +73,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
 
     /// Replaces control characters, so that a message stays on one line.
     private static String message(ILoggingEvent event) {
-        return event.getFormattedMessage().replaceAll("\\p{Cntrl}+", " ");
+        return ErrorText.plain(event.getFormattedMessage()).replaceAll("\\p{Cntrl}+", " ");
     }
 
     private static String quoted(String value) {
@@ -82,7 +84,7 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
         var document = new LinkedHashMap<String, String>();
         document.put("time", time(event));
         document.put("level", event.getLevel().toString().toLowerCase(Locale.ROOT));
-        document.put("message", event.getFormattedMessage());
+        document.put("message", ErrorText.plain(event.getFormattedMessage()));
         fields(event).forEach(document::putIfAbsent);
         document.put("logger", event.getLoggerName());
         if (event.getThrowableProxy() != null) {
@@ -105,8 +107,9 @@ final class LogLayout extends EncoderBase<ILoggingEvent> {
 
     private String error(ILoggingEvent event) {
         var error = event.getThrowableProxy();
+        String message = error.getMessage() == null ? "" : ": " + error.getMessage();
         return stackTraces
                 ? ThrowableProxyUtil.asString(error).stripTrailing()
-                : error.getClassName() + ": " + error.getMessage();
+                : ErrorText.plain(error.getClassName() + message);
     }
 }

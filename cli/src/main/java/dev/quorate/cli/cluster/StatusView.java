@@ -328,7 +328,14 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                 .flatMap(DaemonDecision::all)
                 .filter(decision -> !decision.healthy())
                 .filter(decision -> !status.explains(decision))
-                .map(decision -> "; %s: %s".formatted(decision.label(), decision.message()))
+                .map(decision -> "; " + describe(decision))
                 .collect(Collectors.joining());
+    }
+
+    private static String describe(DaemonDecision decision) {
+        if (decision.message().startsWith(decision.label())) {
+            return decision.message();
+        }
+        return decision.label() + ": " + decision.message();
     }
 }

@@ -168,7 +168,7 @@ class ClusterStatusCommandTest {
         assertThat(status.path("members").findValuesAsString("state"))
                 .containsExactly("HEALTHY", "UNREACHABLE", "UNREACHABLE");
         assertThat(RemedyJson.text(status.path("next")).lines())
-                .hasSize(2)
+                .hasSize(1)
                 .allMatch(line -> line.startsWith("quorate member logs "));
         assertThat(status(false, "")).contains("at least 1/3 healthy");
     }

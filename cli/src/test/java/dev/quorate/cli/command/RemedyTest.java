@@ -248,8 +248,8 @@ class RemedyTest {
     private Shell.Result goOn(Shell.Result result) {
         var named =
                 Pattern.compile(
-                                "quorate (.+)  # resume it\\s+quorate cluster destroy -c dev  # or"
-                                        + " abandon it")
+                                "quorate (.*\\S)\\s+# resume it\\s+(?:Or: +)?quorate cluster"
+                                        + " destroy -c dev  # (?:or )?abandon it")
                         .matcher(result.err());
         assertThat(named.find()).as(result.err()).isTrue();
         return shell.run((named.group(1) + " --dry-run").split(" "));
@@ -367,7 +367,8 @@ class RemedyTest {
         assertThat(result.err())
                 .containsSubsequence(
                         "quorate cluster destroy -c dev  # finish it",
-                        "quorate cluster apply -c dev  # or keep the cluster");
+                        "quorate cluster apply -c dev  # ",
+                        "keep the cluster, if it is still needed");
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -20,6 +21,7 @@ import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /// Tells the expected effects of Quorate's own work from faults. An operation that has failed, was
@@ -81,22 +83,30 @@ public record PlannedWork(StoredClusterState state, Instant now) {
 
     /// A restore stops all members, and ends with a backup. An operator is watching its command.
     private boolean restoreExplains(Condition condition) throws IOException {
-        ClusterRecord record = state.record();
         boolean expected =
                 switch (condition.reason()) {
                     case LIFECYCLE_INCOMPLETE,
                             UNREACHABLE,
                             QUORUM_LOST,
                             MEMBER_UNHEALTHY,
-                            NO_FAILURE_TOLERANCE ->
-                            record.state() == ClusterRecord.State.RESTORING;
-                    case NO_RESTORE_POINT -> record.inPlace().isPresent();
+                            NO_FAILURE_TOLERANCE,
+                            JOIN_BLOCKED,
+                            NO_RESTORE_POINT ->
+                            true;
                     default -> false;
                 };
-        return expected
-                && state.locks()
-                        .holder(Role.OPERATION)
-                        .filter(holder -> !holder.yields())
+        if (!expected) {
+            return false;
+        }
+        Optional<LockManager.Holder> command =
+                state.locks().holder(Role.OPERATION).filter(holder -> !holder.yields());
+        if (command.isEmpty()) {
+            return false;
+        }
+        ClusterRecord record = state.record();
+        return record.state() == ClusterRecord.State.RESTORING
+                || record.inPlace()
+                        .filter(restore -> restore.at().isAfter(command.get().since()))
                         .isPresent();
     }
 
@@ -157,6 +167,7 @@ public record PlannedWork(StoredClusterState state, Instant now) {
         for (JournalEntry entry : operation.entries()) {
             switch (entry.step().orElse(null)) {
                 case PlanStep.StopMember step -> members.add(step.member());
+                case PlanStep.StartMember step -> members.add(step.member());
                 case PlanStep.RemoveMember step -> members.add(step.member());
                 case PlanStep.Defragment step -> members.add(step.member());
                 case null, default -> {}

@@ -193,10 +193,8 @@ class AdoptedStatusTest {
 
         assertThat(next())
                 .containsExactly(
-                        "start any node that is only off, and check the status again; if the quorum"
-                                + " does not return:",
-                        "quorate dr recover-quorum -c dev",
-                        "quorate dr runbook -c dev");
+                        "start any node that is only off, and check the status again",
+                        "quorate dr recover-quorum -c dev");
     }
 
     @ParameterizedTest

@@ -1,0 +1,29 @@
+package dev.quorate.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.cli.cluster.StatusScreen.Rank;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+class StatusScreenTest {
+    @Test
+    void leavesOutTheLeastImportantLinesAndSaysSo() {
+        var screen = new StatusScreen();
+        screen.add(Rank.ESSENTIAL, "Status", "CRITICAL");
+        screen.add(Rank.NOTE, "Database", "1 GiB");
+        screen.addBrief(Rank.CAUSE, "Also", "long ".repeat(30));
+        screen.addBrief(Rank.CAUSE, "Also", "milder");
+
+        List<String> rows = screen.fitted(3);
+
+        assertThat(rows)
+                .hasSize(3)
+                .startsWith("Status     CRITICAL")
+                .endsWith("More       add -o wide for the full text and 2 more lines");
+        assertThat(rows.get(1)).hasSize(100).endsWith("…");
+        assertThat(screen.complete()).hasSize(5);
+    }
+}
