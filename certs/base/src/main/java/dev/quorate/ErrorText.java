@@ -18,7 +18,7 @@ public final class ErrorText {
                     "(?<![\\w/.])(?:javax?|jdk|sun|io|org|com|software|tools|dev)\\.(?:\\w+[.$])+([A-Z]\\w*?)(?:Exception|Error)\\b(:"
                         + " )?");
 
-    /// The messages of these exceptions have only a name, so their type is the reason.
+    /// The messages of these exceptions lack the reason, which only their type gives.
     private static final Set<String> TYPE_IS_REASON =
             Set.of(
                     "NoSuchFile",
@@ -27,7 +27,8 @@ public final class ErrorText {
                     "NotDirectory",
                     "DirectoryNotEmpty",
                     "UnknownHost",
-                    "OutOfMemory");
+                    "OutOfMemory",
+                    "StackOverflow");
 
     /// Matches `sh: 12: ` of dash, and `bash: line 12: `.
     private static final Pattern SCRIPT_POSITION =

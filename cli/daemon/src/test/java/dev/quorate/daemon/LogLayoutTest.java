@@ -61,7 +61,7 @@ class LogLayoutTest {
         assertThat(document.path("level").asString()).isEqualTo("warn");
         assertThat(document.path("message").asString()).isEqualTo("it\nwaits");
         assertThat(document.path("cluster").asString()).isEqualTo("dev");
-        assertThat(document.path("error").asString()).contains("IllegalStateException: why");
+        assertThat(document.path("error").asString()).isEqualTo("why");
     }
 
     @Test
@@ -69,7 +69,7 @@ class LogLayoutTest {
         var event = event("failed");
         event.setThrowableProxy(new ThrowableProxy(new StackOverflowError("too\ndeep")));
         assertThat(new LogLayout(LogFormat.TEXT, false).line(event))
-                .endsWith("failed error=\"java.lang.StackOverflowError: too\\ndeep\"")
+                .endsWith("failed error=\"stack overflow: too\\ndeep\"")
                 .hasLineCount(1);
         assertThat(new LogLayout(LogFormat.TEXT, true).line(event)).contains("\tat dev.quorate.");
     }
