@@ -1,12 +1,13 @@
 @param Chart chart
 @param java.util.List<Lane> lanes
 @param java.time.Instant time
+@param java.util.List<Lane> events = java.util.List.of()
 @param String cursor = ""
 @param String selection = ""
 !{var ticks = chart.ticks();}
 !{var now = chart.position(time).orElse("");}
 <div>
-  @for(var lane : lanes)
+  @for(var lane : java.util.stream.Stream.concat(lanes.stream(), events.stream()).toList())
     !{var top = lane.scale().isEmpty() ? 4 : 28;}
     <svg class="chart" height="${top + lane.height() + (lane.scale().isEmpty() ? 4 : 10)}" role="group" aria-label="${lane.title()}">
       <text class="title" x="-74" y="${lane.scale().isEmpty() ? 16 : 13}">${lane.title()}</text>
@@ -24,6 +25,13 @@
             <svg class="clipped" x="${box.x()}" width="${box.width()}"><text x="5" y="12">${box.text()}</text></svg>
           @endif
         @endfor
+        @if(!lane.lines().isEmpty())
+          <svg width="100%" height="${lane.height()}" viewBox="0 0 100 100" preserveAspectRatio="none">
+            @for(var line : lane.lines())
+              <path class="${line.style()}" d="${line.path()}"/>
+            @endfor
+          </svg>
+        @endif
         @for(var target : lane.targets())
           <a href="${target.url()}" tabindex="-1"><rect class="hit" x="${target.x()}" width="${target.width()}" height="${lane.height()}"><title>${target.tooltip()}</title></rect></a>
         @endfor

@@ -7,6 +7,8 @@
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
 @param Chart chart
+@param MemberChart members
+@param List<Lane> events
 @param List<dev.quorate.app.cluster.HistoryItem> history
 @template.layout(frame = frame, content = @`
   @template.heading(frame, entry)
@@ -50,22 +52,25 @@
         <p class="muted">The members are unknown, because no member responded.</p>
       @else
         <table>
-          <thead><tr><th>Member</th><th>State</th><th>Role</th><th>Zone</th><th>Endpoint</th><th>Version</th><th class="number">DB size</th><th class="number">In use</th><th class="number">Lag</th></tr></thead>
+          <thead><tr><th>Member</th><th>State</th><th>Role</th><th>Host</th><th>Endpoint</th><th>Version</th><th class="number">DB size</th><th class="number">In use</th><th class="number">Lag</th><th class="number">Disk sync</th><th class="number">Commit</th><th class="number">Round trip</th></tr></thead>
           <tbody>
             @for(var member : status.members())
               <tr>
                 <td class="name"><strong>${member.label()}</strong></td>
                 <td>@template.state(Mark.of(member.state()), member.state().name().toLowerCase(Locale.ROOT))</td>
                 <td data-label="Role">${member.knownRole().orElse("-")}</td>
-                <td data-label="Zone">${status.spec().host(member.host()).map(host -> host.zone()).filter(zone -> !zone.isEmpty()).orElse("-")}</td>
+                <td data-label="Host">${member.host().isEmpty() ? "-" : member.host()}${status.spec().host(member.host()).map(host -> host.zone()).filter(zone -> !zone.isEmpty()).map(zone -> ", zone " + zone).orElse("")}</td>
                 <td data-label="Endpoint" class="double">${member.clientUrl().orElse("-")}</td>
                 <td data-label="Version">${member.version().orElse("-")}</td>
                 <td data-label="DB size" class="number">${member.dbSize().map(Text::size).orElse("-")}</td>
                 <td data-label="In use" class="number">${member.dbSizeInUse().map(Text::size).orElse("-")}</td>
                 <td data-label="Lag" class="number">${member.lag().map(Text::number).orElse("-")}</td>
+                @for(var fact : Fact.latencies(status, member))
+                  <td data-label="${fact.label()}" class="number">@template.value(fact)</td>
+                @endfor
               </tr>
               @if(member.problem().isPresent())
-                <tr class="cause"><td></td><td class="wide muted" colspan="8">${Text.printable(member.problem().get())}</td></tr>
+                <tr class="cause"><td></td><td class="wide muted" colspan="11">${Text.printable(member.problem().get())}</td></tr>
               @endif
             @endfor
           </tbody>
@@ -73,37 +78,60 @@
       @endif
     </section>
   @endif
-  <section>
+  !{var performance = entry.status().flatMap(each -> each.performance());}
+  <section id="activity">
     @template.ranges("Activity", chart.range(), chart.range().links(frame.now(), Optional.empty(), ""))
-    @template.chart(chart = chart, lanes = List.of(chart.database(), chart.puts(), chart.deletes()), time = frame.now())
+    @for(var growth : performance.flatMap(each -> each.growth()).stream().toList())
+      <p>The data grows by ${Text.size(growth.bytesPerDay())} a day. At this rate, the quota is reached in ${growth.timeLeft(frame.now())}.</p>
+    @endfor
+    @template.chart(chart = chart, events = events, lanes = List.of(chart.database(), chart.puts(), chart.deletes()), time = frame.now())
     <div class="legend">
       @template.legend(Mark.SOLID, "size in use")
       @template.legend(Mark.PALE, "free pages, or writes that were archived late")
       @template.legend(Mark.NO_DATA, "not observed")
+      @template.legend(Mark.BAD, "critical")
+      @template.legend(Mark.WARNING, "degraded or warning")
+      @template.legend(Mark.OPERATION, "operation")
     </div>
+  </section>
+  <section id="performance">
+    <div class="row">
+      <h2>Performance</h2>
+      @if(!members.members().isEmpty())
+        <div class="legend">
+          @for(int i = 0; i < members.members().size(); i++)
+            <span><svg class="sample" aria-hidden="true"><path class="${MemberChart.style(i)}" d="M0 5H28"/></svg>${Text.printable(members.members().get(i).name())}</span>
+          @endfor
+          <span><svg class="sample" aria-hidden="true"><path class="line threshold" d="M0 5H28"/></svg>threshold</span>
+          @template.legend(Mark.NO_DATA, "idle or not measured")
+        </div>
+      @endif
+    </div>
+    @for(var member : performance.map(each -> each.members()).orElse(List.of()))
+      @if(member.problem().isPresent())
+        <p class="muted">No metrics from ${Text.printable(member.name())} at ${TimeRange.minute(performance.get().measuredAt())}: ${Text.printable(member.problem().get())}</p>
+      @endif
+    @endfor
+    @if(members.members().isEmpty())
+      <p class="muted">Nothing was measured in this range. The first values appear about two minutes after the daemon starts.</p>
+    @else
+      @template.chart(chart = chart, events = events, lanes = members.lanes(), time = frame.now())
+    @endif
   </section>
   <section id="history">
     <h2>History</h2>
-    @if(history.isEmpty())
+    !{var changes = history.stream().filter(item -> !item.pastWait()).toList();}
+    !{var waits = history.stream().filter(item -> item.pastWait()).toList();}
+    @if(changes.isEmpty())
       <p class="muted">No operations yet.</p>
     @else
-      !{var shown = history.stream().limit(15).toList();}
-      <table>
-        <thead><tr><th>Time (UTC)</th><th>Operation</th><th>User</th><th>Result</th></tr></thead>
-        <tbody>
-          @for(var item : shown)
-            <tr>
-              <td class="nowrap wide muted">${TimeRange.second(item.openedAt())}</td>
-              <td class="wide">${Text.printable(item.title())}</td>
-              <td data-label="User">${item.user()}</td>
-              <td data-label="Result" class="double">${Text.printable(item.result())}</td>
-            </tr>
-          @endfor
-        </tbody>
-      </table>
-      @if(shown.size() < history.size())
-        @template.command(Subcommand.CLUSTER_HISTORY.on(entry.name()).comment("lists all " + history.size()))
-      @endif
+      @template.history("Change", changes, Subcommand.CLUSTER_HISTORY.on(entry.name()))
+    @endif
+    @if(!waits.isEmpty())
+      <details id="waits">
+        <summary>${Text.count(waits.size(), "past wait")} of the daemon</summary>
+        @template.history("Wait", waits, Subcommand.CLUSTER_HISTORY.on(entry.name()).with("--waits"))
+      </details>
     @endif
   </section>
 `)

@@ -25,6 +25,7 @@
     <g id="half"><use href="#ring"/><path fill="currentColor" d="M0-4.5a4.5 4.5 0 000 9z"/></g>
     <circle id="dot" r="5.2" fill="currentColor"/>
     <path id="diamond" fill="currentColor" d="M0-6.5L6.5 0 0 6.5-6.5 0z"/>
+    <path id="play" fill="currentColor" d="M-3-6L6 0-3 6z"/>
     <path id="area" fill="currentColor" d="M-6-5H6V5H-6z"/>
     <path id="soft" fill="currentColor" opacity=".35" d="M-6-5H6V5H-6z"/>
     <path id="unknown" fill="url(#hatch)" stroke="currentColor" stroke-width=".5" d="M-6-5H6V5H-6z"/>

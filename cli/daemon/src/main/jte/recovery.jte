@@ -3,6 +3,7 @@
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
 @param Chart chart
+@param java.util.List<Lane> events
 @param dev.quorate.app.inventory.BackupTimeline timeline
 @param java.util.Optional<java.time.Instant> at
 @param String selection
@@ -24,7 +25,7 @@
   @endif
   <section id="timeline">
     @template.ranges("Timeline", chart.range(), chart.range().links(frame.now(), at, selection))
-    @template.chart(chart, chart.recovery(timeline), frame.now(), at.flatMap(chart::position).orElse(""), selection)
+    @template.chart(chart, chart.recovery(timeline), frame.now(), events, at.flatMap(chart::position).orElse(""), selection)
     <div class="legend">
       @template.legend(Mark.COVERED, "restorable")
       @template.legend(Mark.PALE, "archived late")

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLSocketFactory;
 
 /// Performs a TLS handshake to find out which certificate a listener serves.
 public final class HandshakeProbe {
@@ -31,6 +32,11 @@ public final class HandshakeProbe {
     /// own certificate before it rejects the probe.
     public static HandshakeProbe anonymous(List<X509Certificate> trusted) {
         return new HandshakeProbe(List.of(), List.copyOf(trusted));
+    }
+
+    /// Returns a factory for ordinary connections with the same certificate and CAs.
+    public SSLSocketFactory socketFactory() {
+        return Tls.context(keys, Tls.trustManager(trusted)).getSocketFactory();
     }
 
     /// Returns a probe that presents the given certificate and trusts its CAs.

@@ -46,7 +46,7 @@ final class GuardRules {
                     "FsyncLatency",
                     "GoModules",
                     "HostKey",
-                    "MinuteFile",
+                    "MinuteRing",
                     "OomScore",
                     "RunbookService",
                     "ScratchAccount");

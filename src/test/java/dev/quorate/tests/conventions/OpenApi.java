@@ -11,7 +11,9 @@ import dev.quorate.app.ErrorResult;
 import dev.quorate.app.ResultJson;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.BackupDay;
+import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.activity.KeyUsage;
+import dev.quorate.app.activity.MemberSeries;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.WindowInfo;
@@ -89,6 +91,20 @@ final class OpenApi {
                             FROM,
                             TO),
                     new Path(
+                            CLUSTER + "/performance",
+                            "performance",
+                            "Latencies, elections and failed proposals of each member over time",
+                            MemberSeriesList.class,
+                            FROM,
+                            TO),
+                    new Path(
+                            CLUSTER + "/conditions",
+                            "conditions",
+                            "Past and current conditions that needed attention",
+                            ConditionPeriods.class,
+                            FROM,
+                            TO),
+                    new Path(
                             CLUSTER + "/backup-days",
                             "backupDays",
                             "Snapshot results of the last 30 days",
@@ -129,6 +145,10 @@ final class OpenApi {
     private record BackupDays(List<BackupDay> items) {}
 
     private record ClusterList(List<ClusterSummary> items) {}
+
+    private record MemberSeriesList(List<MemberSeries> items) {}
+
+    private record ConditionPeriods(List<ConditionPeriod> items) {}
 
     private record History(List<HistoryItem> items) {}
 

@@ -27,7 +27,9 @@ class StoredFormatsTest {
     private static final List<String> STORED_TYPES =
             List.of(
                     "app.activity.BackupResults",
+                    "app.activity.ConditionPeriod",
                     "app.activity.PrefixWrites",
+                    "app.status.model.PerformanceReport",
                     "app.backup.ClaimService$HostAttempt",
                     "app.backup.ControlPlaneBackup$LastCheck",
                     "app.inventory.StoreListing",

@@ -1,6 +1,7 @@
 package dev.quorate.daemon;
 
 import dev.quorate.app.activity.ActivityRecorder;
+import dev.quorate.app.activity.PerformanceRecorder;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.OldDataWatcher;
 import dev.quorate.app.automation.SecondaryCopier;
@@ -55,6 +56,9 @@ final class BackupSupervisor implements AutoCloseable {
     void start(StoredClusterState cluster, ClusterCollector collector) {
         var name = cluster.name();
         var activity = new ActivityRecorder(cluster, automation.clock());
+        var performance =
+                new PerformanceRecorder(
+                        cluster, () -> automation.open(cluster), automation.clock());
         var oldData = new OldDataWatcher(automation, cluster, binaries);
         monitoring.put(
                 name,
@@ -85,6 +89,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         () ->
                                                 activity.record(
                                                         collector.lastView(), streaming(name))),
+                                Worker.periodic(
+                                        "performance",
+                                        name,
+                                        PerformanceRecorder.INTERVAL,
+                                        () -> performance.record(collector.lastView())),
                                 Worker.periodic(
                                         "inventory",
                                         name,

@@ -1,5 +1,7 @@
 package dev.quorate.daemon;
 
+import dev.quorate.OperatorException;
+import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -43,9 +45,11 @@ final class ConditionMonitor {
         try {
             if (!active.equals(stored)) {
                 ActiveConditions.write(state, active);
+                List<Condition> before = stored;
                 stored = active;
+                ConditionPeriod.recordEnded(state, before, active, now);
             }
-        } catch (IOException failed) {
+        } catch (IOException | OperatorException failed) {
             LOG.debug("cannot store the conditions of {}", state.name(), failed);
         }
         return active;

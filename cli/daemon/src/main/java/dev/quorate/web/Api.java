@@ -85,6 +85,9 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
             }
             case "/schedules" -> services.schedules().list(name, ScheduleService.DOCUMENT_RUNS);
             case "/activity" -> activity.series(name, from, to, BUCKETS);
+            case "/performance" ->
+                    new Items<>(activity.members(name, activity.series(name, from, to, BUCKETS)));
+            case "/conditions" -> new Items<>(activity.conditions(name, from, to));
             case "/backup-days" -> new Items<>(activity.backupDays(name));
             case "/timeline" -> activity.timeline(name);
             case "/keys" -> activity.keys(name);

@@ -22,14 +22,17 @@ import java.util.List;
         name = "history",
         description = {
             "Show the operations and events of a cluster",
-            "Lists, oldest first, each operation with its user and result, pauses and maintenance,"
-                    + " and the periods in which the daemon waited or refused to act."
+            "Lists, oldest first, what each operation changed, with its user and result, and the"
+                + " pauses, maintenance and refusals. The table leaves out the daemon's past waits."
         },
         footer = {"  quorate cluster history -c prod", "  quorate cluster history -c prod --steps"})
 public final class ClusterHistoryCommand extends BaseCommand {
 
     @Option(names = "--steps", description = "Show each step of each operation, with its reason.")
     private boolean steps;
+
+    @Option(names = "--waits", description = "Also list the daemon's past waits.")
+    private boolean waits;
 
     @Mixin private ClusterArgument option;
     @Mixin private OutputOptions output;
@@ -53,17 +56,23 @@ public final class ClusterHistoryCommand extends BaseCommand {
             return;
         }
         var table =
-                new Table("TIME", "OPERATION", "USER", "STEPS", "RESULT")
-                        .fitting(output.format, "OPERATION", "USER", "RESULT");
-        for (var item : items) {
+                new Table("TIME", "CHANGE", "USER", "STEPS", "RESULT")
+                        .fitting(output.format, "CHANGE", "USER", "RESULT");
+        List<HistoryItem> shown = items.stream().filter(item -> waits || !item.pastWait()).toList();
+        for (var item : shown) {
             table.row(
                     Text.time(item.openedAt()),
-                    item.title(),
+                    item.headline(),
                     item.user(),
                     item.id().isPresent() ? Long.toString(item.stepsDone()) : "",
                     item.result());
         }
         terminal.data(table, "No operations found.");
+        if (shown.size() < items.size()) {
+            terminal.data(
+                    "Not shown: %s of the daemon (--waits)."
+                            .formatted(Text.count(items.size() - shown.size(), "past wait")));
+        }
     }
 
     static void printWithSteps(Terminal terminal, HistoryItem item) {
@@ -71,7 +80,7 @@ public final class ClusterHistoryCommand extends BaseCommand {
                 "%s %s by %s: %s"
                         .formatted(
                                 Text.time(item.openedAt()),
-                                item.title(),
+                                item.headline(),
                                 item.user(),
                                 item.result()));
         for (var entry : item.entries()) {

@@ -82,6 +82,11 @@ public interface Etcd extends AutoCloseable {
                 EtcdException.Kind.UNSUPPORTED, "this client cannot reach peer URLs");
     }
 
+    /// Reads the metrics that a member serves at its client port.
+    default MemberMetrics metrics(Endpoint endpoint, Duration deadline) throws EtcdException {
+        throw new EtcdException(EtcdException.Kind.UNSUPPORTED, "this client cannot read metrics");
+    }
+
     /// Returns a client with the same credentials and its own connections. The caller closes it.
     default WatchClient newWatchClient() {
         throw new UnsupportedOperationException("this client cannot watch");

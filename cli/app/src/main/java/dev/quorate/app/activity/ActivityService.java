@@ -12,6 +12,7 @@ import dev.quorate.app.status.FactReader;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -64,6 +65,38 @@ public final class ActivityService {
                     from,
                     to,
                     Math.clamp(bucketsMax, 2, BUCKETS_MAX));
+        }
+    }
+
+    /// Returns each member's latencies, elections and failed proposals for the buckets of a
+    /// [#series].
+    public List<MemberSeries> members(String cluster, ActivitySeries axis) throws IOException {
+        try (var opened = clusters.open(cluster)) {
+            return MemberSeries.read(MemberMinutes.of(opened.state()), axis);
+        }
+    }
+
+    /// Returns the conditions that needed attention in a time range.
+    public List<ConditionPeriod> conditions(String cluster, Instant from, Instant to)
+            throws IOException {
+        try (var opened = clusters.open(cluster)) {
+            return ConditionPeriod.read(opened.state(), from, to);
+        }
+    }
+
+    /// Returns the first observed minute of the last day or, after a longer outage, of the last
+    /// month.
+    public Optional<Instant> observedSince(String cluster) throws IOException {
+        try (var opened = clusters.open(cluster)) {
+            long now = MinuteFile.number(clock.instant());
+            for (Duration period : List.of(Duration.ofDays(1), MinuteRing.RETENTION)) {
+                List<MinuteFile.Minute> minutes =
+                        MinuteFile.of(opened.state()).read(now - period.toMinutes(), now);
+                if (!minutes.isEmpty()) {
+                    return Optional.of(minutes.getFirst().start());
+                }
+            }
+            return Optional.empty();
         }
     }
 

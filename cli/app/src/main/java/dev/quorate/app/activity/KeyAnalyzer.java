@@ -82,14 +82,7 @@ final class KeyAnalyzer {
                             "Sizes are unknown, because there is no snapshot yet.",
                             Optional.of(Subcommand.BACKUP_NOW.on(name))));
         }
-        var writes =
-                PrefixWrites.file(state)
-                        .readIfValid()
-                        .filter(known ->
-                                known.seconds() >= 1
-                                        && known.at()
-                                                .plus(PrefixWrites.PERIOD)
-                                                .isAfter(recovery.now()));
+        var writes = PrefixWrites.current(state, recovery.now());
         if (writes.isEmpty()) {
             notices.add(
                     new Notice(

@@ -19,6 +19,7 @@ import java.util.Set;
 ///
 /// @param id empty for an event
 /// @param command the command line of an operation, or the text of an event
+/// @param change what an operation did to the members, such as `replaced prod-3 with prod-4`
 /// @param closedAt the end of a wait or a refusal
 /// @param code the error code of a refusal
 /// @param reason the exact cause of a refusal
@@ -29,6 +30,7 @@ public record HistoryItem(
         Instant openedAt,
         String user,
         String command,
+        Optional<String> change,
         boolean closed,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> closedAt,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<StableCode> code,
@@ -49,6 +51,16 @@ public record HistoryItem(
         return id.isPresent() || SELF_EXPLANATORY.contains(kind)
                 ? command
                 : (kind + " " + reason).strip() + ": " + command;
+    }
+
+    /// Returns what has changed, followed by the title.
+    public String headline() {
+        return change.map(text -> "%s (%s)".formatted(text, title())).orElse(title());
+    }
+
+    /// Returns whether this is a past wait of the daemon, which has changed nothing.
+    public boolean pastWait() {
+        return id.isEmpty() && kind.equals("wait") && closed;
     }
 
     static HistoryItem of(Operation operation) {
@@ -72,6 +84,7 @@ public record HistoryItem(
                 operation.openedAt(),
                 operation.user(),
                 operation.command(),
+                MemberChanges.of(operation),
                 operation.closed(),
                 Optional.empty(),
                 Optional.empty(),
@@ -94,6 +107,7 @@ public record HistoryItem(
                 event.at(),
                 event.user(),
                 event.text(),
+                Optional.empty(),
                 !hasDuration || event.endedAt().isPresent(),
                 event.endedAt(),
                 Optional.of(event.code()).filter(code -> !code.isEmpty()).map(StableCode::ofReason),

@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.ClusterFacts.DaemonState;
 import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.DataComparison;
+import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.app.status.model.SecondaryReport;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.repository.Escrow;
@@ -110,6 +111,7 @@ public record FactReader(
                         storeProbe, inventory(spec), LatestBackup.read(state), escrow(spec)),
                 history(spec, probe.view()),
                 manager(spec, probe.view()),
+                PerformanceReport.current(state, backups.now()),
                 probe.checks(),
                 diagnosis);
     }

@@ -145,7 +145,7 @@ class ActivityRecorderTest {
 
     @Test
     void reusesSlotsAfter31DaysAndReadsAcrossEndOfFile() throws IOException {
-        long slots = MinuteFile.RETENTION.toMinutes();
+        long slots = MinuteRing.RETENTION.toMinutes();
         var first = MinuteFile.startOf((MinuteFile.number(START) / slots + 1) * slots - 1);
         now = first;
         for (int puts = 1; puts <= 3; puts++) {
@@ -154,7 +154,7 @@ class ActivityRecorderTest {
         }
         assertThat(writes(first, 10)).containsExactly(minute(1, 0), minute(2, 0), minute(3, 0));
 
-        var later = first.plus(MinuteFile.RETENTION);
+        var later = first.plus(MinuteRing.RETENTION);
         now = later;
         write(7, 0);
         endMinute();

@@ -17,6 +17,7 @@ import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
+import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.app.status.rules.AutomationRules;
 import dev.quorate.app.status.rules.LifecycleRules;
 import dev.quorate.app.status.rules.StatusRules;
@@ -534,6 +535,7 @@ public final class ClusterCollector implements ReconcileListener {
                 read(() -> RepositorySummary.read(state), Optional.empty()),
                 read(() -> LatestDrill.read(state), Optional.empty()),
                 read(() -> Optional.of(state.suspensions()), Optional.empty()),
+                read(() -> PerformanceReport.current(state, now), Optional.empty()),
                 store());
     }
 

@@ -2,6 +2,9 @@ package dev.quorate.daemon.metrics;
 
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Health;
+import dev.quorate.app.status.model.MemberFigures;
+import dev.quorate.app.status.model.Performance;
+import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.daemon.metrics.ClusterSample.Probe;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
@@ -21,6 +24,10 @@ record ClusterMetrics(ClusterSample sample, Series series) {
         sample.conditions().ifPresent(this::conditions);
         sample.probe().ifPresent(this::cluster);
         sample.decision().ifPresent(this::decision);
+        sample.stored()
+                .performance()
+                .map(PerformanceReport::performance)
+                .ifPresent(this::performance);
         series.counter(
                 "quorate_reconcile_errors_total",
                 "Reconcile passes that failed",
@@ -130,6 +137,38 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                 "quorate_member_db_size_in_use_bytes",
                 "Part of the database file that is in use; defragmentation reclaims the rest",
                 answer.map(Answered::dbSizeInUse));
+    }
+
+    private void performance(Performance performance) {
+        series.gauge(
+                "quorate_cluster_quota_reached_timestamp_seconds",
+                "Predicted time at which the database reaches its quota; omitted without steady"
+                        + " growth",
+                performance.growth().map(Performance.Growth::quotaReachedAt));
+        for (Performance.Measured member : performance.members()) {
+            Series own = series.with("member", member.name());
+            MemberFigures figures = member.figures();
+            own.gauge(
+                    "quorate_member_disk_sync_p99_seconds",
+                    "Median over five minutes of each minute's 99th percentile of WAL fsync",
+                    figures.syncSeconds());
+            own.gauge(
+                    "quorate_member_disk_commit_p99_seconds",
+                    "Median over five minutes of each minute's 99th percentile of backend commit",
+                    figures.commitSeconds());
+            own.gauge(
+                    "quorate_member_peer_round_trip_seconds",
+                    "Median over five minutes of the round trip to the member's nearest peer",
+                    figures.nearestPeerSeconds());
+            own.gauge(
+                    "quorate_member_recent_elections",
+                    "Leader changes that the member has seen in five minutes",
+                    figures.elections());
+            own.gauge(
+                    "quorate_member_recent_failed_proposals",
+                    "Proposals that have failed on the member in five minutes",
+                    figures.failedProposals());
+        }
     }
 
     private void counts(ClusterView view) {

@@ -3,6 +3,7 @@ package dev.quorate.daemon.metrics;
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
@@ -50,6 +51,7 @@ record ClusterSample(
             Optional<RepositorySummary> summary,
             Optional<LatestDrill> drill,
             Optional<Suspensions> suspensions,
+            Optional<PerformanceReport> performance,
             Optional<StoreProbeResult> store) {
         List<Schedule> schedules() {
             return recovery.map(BackupStatus::schedules).orElse(List.of());

@@ -4,6 +4,8 @@ import dev.quorate.Text;
 import dev.quorate.app.activity.ActivitySeries;
 import dev.quorate.app.activity.ActivitySeries.Bucket;
 import dev.quorate.app.activity.ActivitySeries.Writes;
+import dev.quorate.app.activity.ConditionPeriod;
+import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.web.pages.Frame.Link;
 import dev.quorate.web.pages.Lane.Box;
@@ -125,13 +127,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                         .mapToLong(peak)
                         .max()
                         .orElse(0);
-        var power = (long) Math.pow(10, Long.toString(largest).length() - 1);
-        var top =
-                LongStream.of(2, 4, 6, 10)
-                        .map(each -> each * power)
-                        .filter(each -> each >= largest)
-                        .findFirst()
-                        .orElseThrow();
+        long top = axisTop(largest);
         var title =
                 noun
                         + " per minute"
@@ -163,6 +159,88 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
             }
             lane.targets()
                     .add(new Target(x(bucket.start()), width(bucket), tooltip, url.apply(bucket)));
+        }
+        return lane;
+    }
+
+    /// Returns a round, even number that is at least as large.
+    static long axisTop(long largest) {
+        var power = (long) Math.pow(10, Long.toString(largest).length() - 1);
+        return LongStream.of(2, 4, 6, 10)
+                .map(each -> each * power)
+                .filter(each -> each >= largest)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /// Returns the rows that mark incidents and operations on the time axis.
+    List<Lane> events(List<ConditionPeriod> conditions, List<HistoryItem> history, Instant now) {
+        return List.of(incidents(conditions, now), operations(history));
+    }
+
+    private Lane incidents(List<ConditionPeriod> conditions, Instant now) {
+        Lane lane =
+                points(
+                        "Incidents",
+                        conditions,
+                        ConditionPeriod::from,
+                        each ->
+                                new Point(
+                                        x(each.from()),
+                                        Mark.of(each.severity()),
+                                        describe(each),
+                                        null));
+        // The most severe is drawn last, and so on top.
+        for (ConditionPeriod each :
+                conditions.stream()
+                        .sorted(Comparator.comparing(ConditionPeriod::severity))
+                        .toList()) {
+            Instant end = each.to().orElse(now);
+            if (shows(each.from(), end)) {
+                span(lane, each.from(), end, "period " + Mark.of(each.severity()).color, "");
+                lane.targets()
+                        .add(
+                                new Target(
+                                        x(each.from()),
+                                        lane.boxes().getLast().width(),
+                                        describe(each),
+                                        null));
+            }
+        }
+        return lane;
+    }
+
+    private static String describe(ConditionPeriod period) {
+        return "%s to %s: %s"
+                .formatted(
+                        TimeRange.minute(period.from()),
+                        period.to().map(TimeRange::minute).orElse("now"),
+                        Text.printable(period.message()));
+    }
+
+    private Lane operations(List<HistoryItem> history) {
+        List<HistoryItem> operations =
+                history.stream().filter(item -> item.id().isPresent()).toList();
+        Lane lane =
+                points(
+                        "Operations",
+                        operations,
+                        HistoryItem::openedAt,
+                        each ->
+                                new Point(
+                                        x(each.openedAt()),
+                                        Mark.OPERATION,
+                                        Text.printable(
+                                                "%s: %s: %s"
+                                                        .formatted(
+                                                                TimeRange.minute(each.openedAt()),
+                                                                each.headline(),
+                                                                each.result())),
+                                        null));
+        for (HistoryItem each : operations) {
+            if (!each.entries().isEmpty()) {
+                span(lane, each.openedAt(), each.entries().getLast().at(), "soft accent", "");
+            }
         }
         return lane;
     }
@@ -327,7 +405,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
                 .formatted(recoveryUrl, range.query(), bucket.start(), end(bucket));
     }
 
-    private Box box(Bucket bucket, double level, String style) {
+    Box box(Bucket bucket, double level, String style) {
         // Wide bars are separated. Narrow bars overlap, because rounding would leave stray lines.
         var count = series.buckets().size();
         var width = percent((count <= 32 && !style.equals("unknown") ? 0.96 : 1.01) / count);
@@ -342,11 +420,11 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return !to.isBefore(series.from()) && !from.isAfter(series.to());
     }
 
-    private String width(Bucket bucket) {
+    String width(Bucket bucket) {
         return percent(fraction(end(bucket)) - fraction(bucket.start()));
     }
 
-    private String x(Instant time) {
+    String x(Instant time) {
         return percent(fraction(time));
     }
 

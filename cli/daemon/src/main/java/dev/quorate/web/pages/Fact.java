@@ -6,6 +6,9 @@ import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.MemberFigures;
+import dev.quorate.app.status.model.MemberStatus;
+import dev.quorate.app.status.model.Slowdown;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -80,6 +83,30 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                 new Fact("Download", Text.size(point.bytes()), "starts from " + point.backup()));
     }
 
+    /// Returns a member's current latencies.
+    static List<Fact> latencies(ClusterStatus status, MemberStatus member) {
+        MemberFigures figures =
+                status.performance()
+                        .map(known -> known.of(member.label()))
+                        .orElse(MemberFigures.UNKNOWN);
+        List<Fact> all =
+                List.of(
+                        latency("Disk sync", figures.syncSeconds(), Slowdown.Figure.SYNC),
+                        latency("Commit", figures.commitSeconds(), Slowdown.Figure.COMMIT),
+                        latency(
+                                "Round trip",
+                                figures.nearestPeerSeconds(),
+                                Slowdown.Figure.ROUND_TRIP));
+        return member.responded()
+                ? all
+                : all.stream().map(each -> new Fact(each.label, "-", "")).toList();
+    }
+
+    private static Fact latency(String label, Optional<Double> seconds, Slowdown.Figure figure) {
+        return new Fact(label, seconds.map(MemberFigures::latency).orElse(UNKNOWN), "")
+                .markedIf(seconds.isPresent() && seconds.get() > figure.threshold(), Mark.WARNING);
+    }
+
     /// Formats a rate so that rare writes do not appear as none.
     static String rate(double perMinute) {
         return perMinute > 0 && perMinute < 1 ? "<1" : Text.number(Math.round(perMinute));
@@ -97,19 +124,20 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
 
     private static Fact database(ClusterStatus status) {
         var size = status.databaseSize();
-        var settings = status.spec().desiredSettings();
-        if (size.isEmpty() || settings.isEmpty()) {
+
+        if (size.isEmpty() || status.quotaBytes().isEmpty()) {
             return new Fact(
                     "Database",
                     size.map(Text::size).orElse(UNKNOWN),
                     size.isEmpty() ? "" : "quota unknown");
         }
-        var quota = settings.get().quotaBytes();
+        var quota = status.quotaBytes().get();
         var percent = size.get() * 100 / quota;
         return new Fact(
                         "Database",
                         Text.size(size.get()),
                         "%s%% of %s".formatted(percent == 0 ? "<1" : percent, Text.size(quota)))
+                .markedFor(status, Reason.QUOTA_FILLING)
                 .markedIf(
                         percent >= QUOTA_WARNING_PERCENT, percent >= 100 ? Mark.BAD : Mark.WARNING);
     }

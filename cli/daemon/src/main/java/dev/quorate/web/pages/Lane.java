@@ -13,7 +13,11 @@ record Lane(
         List<String> scale,
         List<Box> boxes,
         List<Target> targets,
-        List<Point> points) {
+        List<Point> points,
+        List<Line> lines) {
+    /// @param path SVG path data in a square of 100 by 100, which is stretched over the row
+    record Line(String path, String style) {}
+
     /// @param level the height as a fraction of the row
     /// @param style classes in `dashboard.css`
     record Box(String x, String width, double level, String style, String text) {}
@@ -24,12 +28,21 @@ record Lane(
     record Point(String x, Mark mark, String tooltip, @Nullable String url) {}
 
     Lane(String title, List<String> scale) {
-        this(title, scale, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        this(
+                title,
+                scale,
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new ArrayList<>());
     }
 
     /// Returns the height in pixels.
     int height() {
-        return scale.isEmpty() ? 16 : 84;
+        if (scale.isEmpty()) {
+            return 16;
+        }
+        return lines.isEmpty() ? 84 : 56;
     }
 
     /// Returns the height of a box in pixels. A value above 0 is always visible.

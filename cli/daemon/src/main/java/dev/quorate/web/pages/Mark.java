@@ -16,6 +16,7 @@ enum Mark {
     STRUCTURE("half", "accent"),
     HASHKV("dot", "accent"),
     RESTORED("diamond", "accent"),
+    OPERATION("play", "accent"),
     SOLID("area", "accent"),
     PALE("soft", "accent"),
     NO_DATA("unknown", "muted"),
@@ -59,7 +60,11 @@ enum Mark {
     }
 
     static Mark of(Condition condition) {
-        return switch (condition.severity()) {
+        return of(condition.severity());
+    }
+
+    static Mark of(Condition.Severity severity) {
+        return switch (severity) {
             case CRITICAL -> BAD;
             case DEGRADED, WARNING -> WARNING;
             case INFO -> UNKNOWN;

@@ -5,6 +5,7 @@ import dev.quorate.Remedy;
 import dev.quorate.app.Errors;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.activity.BackupDay;
+import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.status.LiveStatus;
@@ -20,8 +21,10 @@ import gg.jte.output.StringOutput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -105,20 +108,46 @@ public record Pages(
     }
 
     private Response cluster(LiveStatus.Entry entry, Request request) throws IOException {
-        var chart = chart(entry, activity.timeline(entry.name()), request);
+        Chart chart = chart(entry, Optional.empty(), request);
+        List<HistoryItem> history = history(entry);
+        var members = new MemberChart(chart, activity.members(entry.name(), chart.series()));
+        Frame frame = frame(entry, "Cluster", "?" + chart.range().query());
+        return render(
+                200,
+                "cluster",
+                Map.of(
+                        "frame",
+                        frame,
+                        "entry",
+                        entry,
+                        "chart",
+                        chart,
+                        "members",
+                        members,
+                        "events",
+                        events(entry, chart, history),
+                        "history",
+                        history));
+    }
+
+    /// Returns the history, newest first.
+    private List<HistoryItem> history(LiveStatus.Entry entry) throws IOException {
         try (var cluster = live.clusters().open(entry.name())) {
-            var history = operations.history(cluster).reversed();
-            var frame = frame(entry, "Cluster", "?" + chart.range().query());
-            return render(
-                    200,
-                    "cluster",
-                    Map.of("frame", frame, "entry", entry, "chart", chart, "history", history));
+            return operations.history(cluster).reversed();
         }
+    }
+
+    private List<Lane> events(LiveStatus.Entry entry, Chart chart, List<HistoryItem> history)
+            throws IOException {
+        return chart.events(
+                activity.conditions(entry.name(), chart.series().from(), chart.series().to()),
+                history,
+                now());
     }
 
     private Response recovery(LiveStatus.Entry entry, Request request) throws IOException {
         var timeline = activity.timeline(entry.name());
-        var chart = chart(entry, timeline, request);
+        var chart = chart(entry, backupsSince(timeline), request);
         var at = TimeRange.instant(request, "at");
         var selection =
                 at.map(time -> "&at=" + time).orElse("")
@@ -138,6 +167,8 @@ public record Pages(
                         chart,
                         "timeline",
                         timeline,
+                        "events",
+                        events(entry, chart, history(entry)),
                         "at",
                         at,
                         "selection",
@@ -175,13 +206,26 @@ public record Pages(
                         activity.keys(entry.name())));
     }
 
-    private Chart chart(LiveStatus.Entry entry, BackupTimeline timeline, Request request)
+    /// Returns the time of the oldest snapshot, but at most a day before the newest.
+    private static Optional<Instant> backupsSince(BackupTimeline timeline) {
+        List<Instant> times =
+                timeline.snapshots().stream()
+                        .map(BackupTimeline.Snapshot::takenAt)
+                        .sorted()
+                        .toList();
+        if (times.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Collections.max(
+                        List.of(times.getFirst(), times.getLast().minus(Duration.ofDays(1)))));
+    }
+
+    /// @param otherData the start of what the page shows besides the recorded activity
+    private Chart chart(LiveStatus.Entry entry, Optional<Instant> otherData, Request request)
             throws IOException {
-        var oldest =
-                Stream.concat(
-                                entry.status().stream()
-                                        .map(status -> status.protection().createdAt()),
-                                timeline.snapshots().stream().map(BackupTimeline.Snapshot::takenAt))
+        Optional<Instant> oldest =
+                Stream.concat(activity.observedSince(entry.name()).stream(), otherData.stream())
                         .min(Comparator.naturalOrder());
         var range = TimeRange.of(request, now(), oldest);
         return new Chart(

@@ -20,9 +20,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The time range of a page's charts. It is part of the URL, so zooming is following a link.
-///
-/// @param preset whether the range ends now and moves with each refresh
-record TimeRange(Instant from, Instant to, boolean preset) {
+record TimeRange(Instant from, Instant to, Kind kind) {
+    private static final String AUTO = "auto";
     private static final List<Duration> PRESETS =
             Stream.of("PT15M", "PT1H", "PT6H", "P1D", "P7D", "P14D").map(Duration::parse).toList();
     private static final Duration SHORTEST = Duration.ofMinutes(5);
@@ -31,39 +30,32 @@ record TimeRange(Instant from, Instant to, boolean preset) {
     private static final DateTimeFormatter MINUTE = format("MMM d HH:mm");
     private static final DateTimeFormatter DAY = format("uuuu-MM-dd");
 
-    /// Reads `range`, or `from` and `to`. The default is a day, or less for a younger cluster.
+    /// The ways in which a range is chosen. All but a fixed range end now, and move with each
+    /// refresh.
+    enum Kind {
+        FIXED,
+        PRESET,
+        /// The range begins with the data.
+        FITTED
+    }
+
+    /// Reads `range`, or `from` and `to`. The default begins with the data.
     static TimeRange of(Request request, Instant now, Optional<Instant> oldest) {
         var from = instant(request, "from");
         if (from.isPresent()) {
             return fixed(
                     from.get(), Duration.between(from.get(), instant(request, "to").orElse(now)));
         }
-        var length =
-                request.parameter("range")
-                        .map(name ->
-                                PRESETS.stream()
-                                        .filter(preset -> Text.age(preset).equals(name))
-                                        .findFirst()
-                                        .orElseThrow(() ->
-                                                invalid(
-                                                        "range",
-                                                        name,
-                                                        "one of "
-                                                                + String.join(
-                                                                        ", ",
-                                                                        PRESETS.stream()
-                                                                                .map(Text::age)
-                                                                                .toList()))))
-                        .or(() ->
-                                PRESETS.stream()
-                                        .filter(preset ->
-                                                preset.toDays() < 1
-                                                        && oldest.filter(
-                                                                        now.minus(preset)::isBefore)
-                                                                .isPresent())
-                                        .findFirst())
-                        .orElse(Duration.ofDays(1));
-        return new TimeRange(now.minus(length), now, true);
+        String name = request.parameter("range").orElse(AUTO);
+        if (name.equals(AUTO)) {
+            Instant latest = now.minus(SHORTEST);
+            return new TimeRange(oldest.filter(latest::isAfter).orElse(latest), now, Kind.FITTED);
+        }
+        List<String> names = PRESETS.stream().map(Text::age).toList();
+        if (!names.contains(name)) {
+            throw invalid("range", name, "one of auto, " + String.join(", ", names));
+        }
+        return new TimeRange(now.minus(PRESETS.get(names.indexOf(name))), now, Kind.PRESET);
     }
 
     static Optional<Instant> instant(Request request, String name) {
@@ -88,7 +80,7 @@ record TimeRange(Instant from, Instant to, boolean preset) {
     static TimeRange fixed(Instant from, Duration length) {
         var start = from.truncatedTo(ChronoUnit.MINUTES);
         var minutes = Math.clamp(length.toMinutes(), SHORTEST.toMinutes(), LONGEST.toMinutes());
-        return new TimeRange(start, start.plus(Duration.ofMinutes(minutes)), false);
+        return new TimeRange(start, start.plus(Duration.ofMinutes(minutes)), Kind.FIXED);
     }
 
     Duration length() {
@@ -96,7 +88,11 @@ record TimeRange(Instant from, Instant to, boolean preset) {
     }
 
     String query() {
-        return preset ? "range=" + Text.age(length()) : "from=%s&to=%s".formatted(from, to);
+        return switch (kind) {
+            case FIXED -> "from=%s&to=%s".formatted(from, to);
+            case PRESET -> "range=" + Text.age(length());
+            case FITTED -> "range=" + AUTO;
+        };
     }
 
     /// Returns the links that change the range.
@@ -105,15 +101,16 @@ record TimeRange(Instant from, Instant to, boolean preset) {
     /// @param rest further parameters for each link, each starting with `&`
     List<Link> links(Instant now, Optional<Instant> selected, String rest) {
         var links = new ArrayList<Link>();
+        links.add(new Link("Auto", "?range=" + AUTO + rest, kind == Kind.FITTED));
         for (var each : PRESETS) {
             links.add(
                     new Link(
                             Text.age(each),
                             "?range=" + Text.age(each) + rest,
-                            preset && each.equals(length())));
+                            kind == Kind.PRESET && each.equals(length())));
         }
         var half = length().dividedBy(2);
-        var focus = selected.orElse(preset ? now : from.plus(half));
+        var focus = selected.orElse(kind == Kind.FIXED ? from.plus(half) : now);
         links.add(around(focus, length().dividedBy(4), now).link("Zoom in", rest));
         links.add(around(focus, length().multipliedBy(4), now).link("Zoom out", rest));
         links.add(around(from, length(), now).link("Earlier", rest));

@@ -3,6 +3,7 @@ const OFFLINE_AFTER_MS = 20_000;
 let refreshedAt = Date.now();
 let problem = '';
 let refocus = () => {};
+let unfolded = [];
 const controls = text => [...document.querySelectorAll('#page a, #page button')].filter(each => each.textContent === text);
 const age = ms => ms < 120_000 ? `${Math.floor(ms / 1000)}s` : `${Math.floor(ms / 60_000)}m`;
 
@@ -25,12 +26,16 @@ document.addEventListener('htmx:beforeSwap', ({detail}) => {
   // A swap would clear the text that the operator is selecting.
   detail.shouldSwap = getSelection().isCollapsed;
   if (detail.shouldSwap) refreshedAt = Date.now();
+  unfolded = [...document.querySelectorAll('details[open]')].map(each => each.id);
   const text = document.activeElement.textContent;
   const index = controls(text).indexOf(document.activeElement);
   refocus = () => controls(text)[index]?.focus({preventScroll: true});
 });
 document.addEventListener('htmx:afterSwap', ({target}) => {
-  if (target.id === 'page') refocus();
+  if (target.id === 'page') {
+    unfolded.forEach(id => document.getElementById(id)?.setAttribute('open', ''));
+    refocus();
+  }
   showAge();
 });
 for (const failure of ['htmx:responseError', 'htmx:sendError', 'htmx:timeout']) {

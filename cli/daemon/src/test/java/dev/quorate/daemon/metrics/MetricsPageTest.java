@@ -3,6 +3,9 @@ package dev.quorate.daemon.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.automation.StoreProbeResult;
+import dev.quorate.app.status.model.MemberFigures;
+import dev.quorate.app.status.model.Performance;
+import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -14,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -74,6 +78,18 @@ class MetricsPageTest {
     /// Scrapes a cluster that has a value for every metric.
     private String scraped() throws IOException, InterruptedException {
         var known = ClusterFixture.in(root, "dev").withBackup();
+        Optional<Double> one = Optional.of(1.0);
+        var member =
+                new Performance.Measured(
+                        "dev-1", new MemberFigures(one, one, one, one, one, one), Optional.empty());
+        var growth =
+                new Performance.Growth(
+                        1, ClusterFixture.NOW, false, Optional.empty(), Optional.empty());
+        var performance =
+                new Performance(
+                        ClusterFixture.NOW, List.of(member), Optional.empty(), Optional.of(growth));
+        PerformanceReport.file(known.state())
+                .write(new PerformanceReport(1, performance, List.of()));
         var metrics = new Metrics("1.2.3", InstantSource.fixed(ClusterFixture.NOW));
         metrics.heartbeat(true);
         metrics.notifications(() -> Map.of("command /bin/true", 1));

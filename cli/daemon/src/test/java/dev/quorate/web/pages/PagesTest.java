@@ -12,12 +12,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.Remedy;
 import dev.quorate.app.TestState;
 import dev.quorate.app.activity.BackupDay;
+import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.activity.KeyUsage;
+import dev.quorate.app.activity.MemberSeries;
 import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.status.model.ClusterSummary;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.MemberFigures;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.state.ClusterRecord;
@@ -31,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +123,11 @@ class PagesTest {
                                 "chart",
                                 chart(60, 1, _ -> Optional.empty()),
                                 "history",
-                                List.of()));
+                                List.of(),
+                                "events",
+                                List.of(),
+                                "members",
+                                new MemberChart(chart(60, 1, _ -> Optional.empty()), List.of())));
 
         assertThat(text(html))
                 .contains(
@@ -244,6 +253,8 @@ class PagesTest {
                                 chart(60, 1, _ -> writes(1, 0)),
                                 "timeline",
                                 timeline,
+                                "events",
+                                List.of(),
                                 "at",
                                 Optional.empty(),
                                 "selection",
@@ -268,16 +279,71 @@ class PagesTest {
     }
 
     @Test
-    void youngClusterGetsAShortDefaultRange() {
-        assertThat(TimeRange.of(Request.of("/"), NOW, Optional.of(NOW.minusSeconds(1800))).query())
-                .isEqualTo("range=1h");
-        assertThat(
-                        TimeRange.of(
-                                        Request.of("/"),
-                                        NOW,
-                                        Optional.of(NOW.minus(Duration.ofDays(9))))
-                                .query())
-                .isEqualTo("range=1d");
+    void defaultRangeBeginsWithTheDataAndKeepsDoingSoAfterARefresh() {
+        Instant first = NOW.minusSeconds(3600);
+        TimeRange opened = TimeRange.of(Request.of("/"), NOW, Optional.of(first));
+        TimeRange refreshed =
+                TimeRange.of(
+                        Request.of("/?" + opened.query()),
+                        NOW.plusSeconds(600),
+                        Optional.of(first));
+
+        assertThat(List.of(opened.from(), refreshed.from())).containsOnly(first);
+        assertThat(TimeRange.of(Request.of("/"), NOW, Optional.of(NOW)).length()).hasMinutes(5);
+    }
+
+    @Test
+    void memberLineHasAGapWhereNothingWasMeasured() {
+        Optional<Double> none = Optional.empty();
+        var slow =
+                new MemberSeries.Interval(
+                        NOW, new MemberFigures(Optional.of(0.18), none, none, none, none, none));
+        var series =
+                new MemberSeries(
+                        "prod-2",
+                        List.of(
+                                slow,
+                                slow,
+                                new MemberSeries.Interval(NOW, MemberFigures.UNKNOWN),
+                                slow));
+
+        Lane sync =
+                new MemberChart(chart(4, 1, _ -> writes(1, 0)), List.of(series)).lanes().getFirst();
+
+        assertThat(sync.scale()).containsExactly("200ms", "100ms", "0");
+        assertThat(sync.lines())
+                .extracting(Lane.Line::path)
+                .containsExactly("M0 50.0H100", "M0.0 10.0H25.0V10.0H50.0M75.0 10.0H100.0");
+        assertThat(sync.targets().get(2).tooltip()).endsWith("prod-2 unknown");
+    }
+
+    @Test
+    void incidentsAreMarkedForAsLongAsTheyLasted() {
+        var past =
+                new ConditionPeriod(
+                        "QuorumLost",
+                        Condition.Severity.CRITICAL,
+                        "quorum lost",
+                        NOW.minusSeconds(1800),
+                        Optional.of(NOW.minusSeconds(900)));
+        var ongoing =
+                new ConditionPeriod(
+                        "DiskSlow",
+                        Condition.Severity.WARNING,
+                        "slow",
+                        NOW.minusSeconds(9000),
+                        Optional.empty());
+
+        Lane lane =
+                chart(60, 1, _ -> writes(1, 0))
+                        .events(List.of(past, ongoing), List.of(), NOW)
+                        .getFirst();
+
+        assertThat(lane.targets())
+                .containsExactly(
+                        new Lane.Target("0.0%", "100.0%", "Mar 1 09:30 to now: slow", null),
+                        new Lane.Target(
+                                "50.0%", "25.0%", "Mar 1 11:30 to Mar 1 11:45: quorum lost", null));
     }
 
     @Test

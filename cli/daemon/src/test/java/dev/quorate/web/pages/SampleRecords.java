@@ -115,6 +115,7 @@ final class SampleRecords {
                         IntStream.range(0, 3)
                                 .mapToObj(i -> member(name + "-" + (i + 1), i, i < healthy))
                                 .toList(),
+                        Optional.empty(),
                         new ClusterStatus.BackupTarget("s3://etcd-backups", false, "unknown"),
                         recovery,
                         new ClusterStatus.Certificates(Optional.of("2026-05-20T00:00:00Z")),
@@ -174,7 +175,7 @@ final class SampleRecords {
                                         writes.apply(i).map(_ -> (700L + i) << 20)))
                         .toList();
         return new Chart(
-                new TimeRange(from, NOW, true),
+                new TimeRange(from, NOW, TimeRange.Kind.PRESET),
                 new ActivitySeries(from, NOW, step, all),
                 "/clusters/prod/recovery");
     }

@@ -8,6 +8,7 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
+import dev.quorate.manager.etcd.MemberMetrics;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.proto.AlarmRequest;
 import dev.quorate.manager.etcd.proto.AlarmType;
@@ -280,6 +281,12 @@ public final class GrpcEtcd implements Etcd {
         } else {
             listener.requestVersion();
         }
+    }
+
+    @Override
+    public MemberMetrics metrics(Endpoint endpoint, Duration deadline) throws EtcdException {
+        return MemberMetrics.parse(
+                new ListenerCalls(credentials, endpoint, deadline).get("/metrics"));
     }
 
     @Override

@@ -1,12 +1,15 @@
 package dev.quorate.manager.etcd.grpc;
 
+import dev.quorate.Deadline;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
@@ -14,9 +17,15 @@ import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+
 /// Contacts a port of a member without gRPC. Each call waits for a response, because the kernel
 /// also accepts connections for a frozen process.
 record ListenerCalls(ClientCredentials credentials, Endpoint endpoint, Duration deadline) {
+    /// A metrics page has about 200 KiB, or 1 MiB with `--metrics=extensive`.
+    private static final int RESPONSE_BYTES_MAX = 8 << 20;
+
     /// A listener sends its certificate first, so this works even if it rejects Quorate's.
     X509Certificate certificate() throws EtcdException, InterruptedException {
         return switch (handshake()) {
@@ -61,6 +70,65 @@ record ListenerCalls(ClientCredentials credentials, Endpoint endpoint, Duration 
             throw new EtcdException(
                     EtcdException.Kind.UNREACHABLE, endpoint + ": " + GrpcFailures.reason(e), e);
         }
+    }
+
+    /// Returns a page of the client port. The JDK's HTTP clients cannot verify the endpoint's name
+    /// through a [Tunnel]. With HTTP/1.0, the body is not encoded and ends with the connection.
+    String get(String path) throws EtcdException {
+        Endpoint route = credentials.route(endpoint);
+        Deadline end = Deadline.after(deadline);
+        int millis = Math.clamp(deadline.toMillis(), 1, Integer.MAX_VALUE);
+        try (var plain = new Socket(Proxy.NO_PROXY)) {
+            plain.connect(new InetSocketAddress(route.address(), route.port()), millis);
+            plain.setSoTimeout(millis);
+            try (Socket socket = credentials.tls() ? secure(plain) : plain) {
+                String request = "GET " + path + " HTTP/1.0\r\nHost: " + endpoint + "\r\n\r\n";
+                socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+                return body(readAll(socket.getInputStream(), end));
+            }
+        } catch (IOException | OperatorException e) {
+            throw new EtcdException(
+                    EtcdException.Kind.OTHER,
+                    "cannot read %s from %s: %s".formatted(path, endpoint, GrpcFailures.reason(e)),
+                    e);
+        }
+    }
+
+    private Socket secure(Socket plain) throws IOException {
+        var socket =
+                (SSLSocket)
+                        credentials
+                                .handshakes()
+                                .socketFactory()
+                                .createSocket(plain, endpoint.address(), endpoint.port(), true);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        socket.setSSLParameters(parameters);
+        return socket;
+    }
+
+    private static String readAll(InputStream in, Deadline end) throws IOException {
+        var response = new ByteArrayOutputStream();
+        var buffer = new byte[16 << 10];
+        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+            response.write(buffer, 0, read);
+            if (end.expired() || response.size() > RESPONSE_BYTES_MAX) {
+                throw new IOException("the response is too slow or too large");
+            }
+        }
+        return response.toString(StandardCharsets.UTF_8);
+    }
+
+    private static String body(String response) throws IOException {
+        int headersEnd = response.indexOf("\r\n\r\n");
+        if (!response.startsWith("HTTP/1.") || headersEnd < 0) {
+            throw new IOException("the port does not serve HTTP");
+        }
+        String status = response.lines().findFirst().orElseThrow();
+        if (!status.contains(" 200")) {
+            throw new IOException(Text.printable(Text.shortened(status, 80)));
+        }
+        return response.substring(headersEnd + 4);
     }
 
     private EtcdException unreachable(String reason) {

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.protobuf.UnknownFieldSet;
 
-import dev.quorate.certs.Tls;
+import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.proto.MaintenanceGrpc;
@@ -18,18 +18,13 @@ import io.grpc.StatusException;
 import io.grpc.protobuf.ProtoUtils;
 
 import java.io.IOException;
-import java.net.Proxy;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-import javax.net.ssl.HttpsURLConnection;
-
 /// Reads and lowers the cluster version of a managed cluster.
 final class VersionCalls {
-    private static final int BODY_BYTES_MAX = 4_096;
+
     private static final Pattern CLUSTER = Pattern.compile("\"etcdcluster\":\"3\\.(\\d{1,4})\\.");
 
     /// `DowngradeRequest` has two fields: the action (1) and the version (2). The response is not
@@ -80,27 +75,13 @@ final class VersionCalls {
     /// Uses HTTP, because no gRPC call returns the cluster version.
     private static int clusterMinor(
             Endpoint endpoint, ClientCredentials credentials, Duration deadline)
-            throws IOException {
-        var client = credentials.client().orElseThrow();
-        var request =
-                (HttpsURLConnection)
-                        URI.create("https://" + endpoint + "/version")
-                                .toURL()
-                                .openConnection(Proxy.NO_PROXY);
-        request.setSSLSocketFactory(
-                Tls.socketFactory(
-                        credentials.caFile().orElseThrow(), client.certFile(), client.keyFile()));
-        request.setConnectTimeout((int) deadline.toMillis());
-        request.setReadTimeout((int) deadline.toMillis());
-        request.setRequestProperty("Connection", "close");
-        try (var in = request.getInputStream()) {
-            var body = new String(in.readNBytes(BODY_BYTES_MAX), StandardCharsets.UTF_8);
-            var found = CLUSTER.matcher(body);
-            if (!found.find()) {
-                throw new IOException(body);
-            }
-            return Integer.parseInt(found.group(1));
+            throws EtcdException, IOException {
+        String body = new ListenerCalls(credentials, endpoint, deadline).get("/version");
+        var found = CLUSTER.matcher(body);
+        if (!found.find()) {
+            throw new IOException(Text.shortened(body, 200));
         }
+        return Integer.parseInt(found.group(1));
     }
 
     /// @param target empty to cancel the downgrade

@@ -36,6 +36,7 @@ public record ClusterFacts(
         StoreFacts store,
         HistoryFacts history,
         ManagerFacts manager,
+        Optional<PerformanceReport> performance,
         Checks checks,
         Diagnosis diagnosis) {
 

@@ -19,6 +19,7 @@ import java.util.Optional;
 /// @param leader the leader's member ID
 /// @param revision empty if no member responded
 /// @param confirmed whether the member list was confirmed by a linearizable read
+/// @param performance empty unless a daemon has recently read the members' metrics
 /// @param operation the operation that holds the cluster lock
 /// @param next the commands that the operator should run next, one per line
 public record ClusterStatus(
@@ -35,6 +36,7 @@ public record ClusterStatus(
         Optional<Long> revision,
         boolean confirmed,
         List<MemberStatus> members,
+        Optional<Performance> performance,
         BackupTarget backup,
         BackupStatus protection,
         Certificates certs,
@@ -114,6 +116,13 @@ public record ClusterStatus(
         return members.stream()
                 .flatMap(member -> member.dbSize().stream())
                 .max(Comparator.naturalOrder());
+    }
+
+    /// Returns the quota in the spec or, for an adopted cluster, in the members' metrics.
+    public Optional<Long> quotaBytes() {
+        return spec().desiredSettings()
+                .map(ClusterSpec.EtcdSettings::quotaBytes)
+                .or(() -> performance.flatMap(Performance::quotaBytes));
     }
 
     public ClusterSpec spec() {

@@ -49,6 +49,8 @@ public record Condition(
         PROTECTION("Protection"),
         /// A disk or the database is filling up.
         CAPACITY("Capacity"),
+        /// The cluster serves its clients slowly.
+        PERFORMANCE("Performance"),
         CERTIFICATES("Certificates"),
         /// A change has not finished.
         LIFECYCLE("Lifecycle"),
@@ -115,7 +117,12 @@ public record Condition(
         ESCROW_OUTDATED("EscrowOutdated", Type.PROTECTION, Severity.WARNING),
         CERTIFICATE_EXPIRING("CertificateExpiring", Type.CERTIFICATES, Severity.WARNING),
         DISK_LOW("DiskLow", Type.CAPACITY, Severity.WARNING),
+        QUOTA_FILLING("QuotaFilling", Type.CAPACITY, Severity.WARNING),
         NOT_COMPACTED("NotCompacted", Type.CAPACITY, Severity.WARNING),
+        DISK_SLOW("DiskSlow", Type.PERFORMANCE, Severity.WARNING),
+        NETWORK_SLOW("NetworkSlow", Type.PERFORMANCE, Severity.WARNING),
+        ELECTIONS_FREQUENT("ElectionsFrequent", Type.PERFORMANCE, Severity.WARNING),
+        PROPOSALS_FAILING("ProposalsFailing", Type.PERFORMANCE, Severity.WARNING),
         HOOK_FAILING("HookFailing", Type.LIFECYCLE, Severity.WARNING),
         ROLLOUT_INCOMPLETE("RolloutIncomplete", Type.LIFECYCLE, Severity.WARNING),
         MEMBERS_UNEXPECTED("MembersUnexpected", Type.LIFECYCLE, Severity.WARNING),

@@ -8,6 +8,7 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
+import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.app.status.model.RemediationStatus;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.CurrentLineage;
@@ -40,6 +41,7 @@ public final class StatusRules {
                             ProtectionRules.ALL,
                             StoreRules.ALL,
                             CapacityRules.ALL,
+                            PerformanceRules.ALL,
                             CertificateRules.ALL,
                             LifecycleRules.ALL,
                             AutomationRules.ALL)
@@ -126,6 +128,7 @@ public final class StatusRules {
                 Optional.of(view.revision()).filter(revision -> revision > 0),
                 view.membership().map(Membership::confirmed).orElse(false),
                 facts.members(),
+                facts.performance().map(PerformanceReport::performance),
                 new ClusterStatus.BackupTarget(
                         store.toString(),
                         !facts.spec().backup().recipients().isEmpty(),

@@ -1,0 +1,65 @@
+package dev.quorate.app.activity;
+
+import dev.quorate.app.status.ActiveConditions;
+import dev.quorate.app.status.model.Condition;
+import dev.quorate.manager.state.RecordLog;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// A period in which the daemon reported a condition that needed attention.
+///
+/// @param reason text, because a later release may no longer have the reason
+/// @param message the last message of the condition
+/// @param to empty while the condition applies
+public record ConditionPeriod(
+        String reason,
+        Condition.Severity severity,
+        String message,
+        Instant from,
+        Optional<Instant> to) {
+    /// Logs the conditions that have ended between two checks. It does not wait for an unavailable
+    /// state.
+    public static void recordEnded(
+            StoredClusterState state, List<Condition> before, List<Condition> after, Instant now)
+            throws IOException {
+        for (Condition condition : before) {
+            if (condition.needsAttention()
+                    && after.stream().noneMatch(condition::isSameFinding)
+                    && state.store().problem().isEmpty()) {
+                log(state).append(of(condition, now, Optional.of(now)));
+            }
+        }
+    }
+
+    /// Returns the periods that overlap a range, oldest first.
+    static List<ConditionPeriod> read(StoredClusterState state, Instant from, Instant to)
+            throws IOException {
+        Stream<ConditionPeriod> current =
+                ActiveConditions.read(state).stream()
+                        .filter(Condition::needsAttention)
+                        .map(each -> of(each, to, Optional.empty()));
+        return Stream.concat(log(state).read().stream(), current)
+                .filter(each -> !each.from.isAfter(to) && !each.to.orElse(to).isBefore(from))
+                .sorted(Comparator.comparing(ConditionPeriod::from))
+                .toList();
+    }
+
+    private static ConditionPeriod of(Condition condition, Instant now, Optional<Instant> end) {
+        return new ConditionPeriod(
+                condition.reason().text(),
+                condition.severity(),
+                condition.message(),
+                condition.since().orElse(now),
+                end);
+    }
+
+    private static RecordLog<ConditionPeriod> log(StoredClusterState state) {
+        return state.log("past-conditions.jsonl", ConditionPeriod.class);
+    }
+}
