@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -81,5 +82,23 @@ class ConditionMonitorTest {
         monitor.check(List.of(down("dev-2")), NOON);
 
         assertThat(reported).containsExactly("began dev-1", "ended dev-1", "began dev-2");
+    }
+
+    @Test
+    void logsEachEndedConditionOnce() throws IOException {
+        var monitor = monitor();
+        monitor.check(List.of(down("dev-1")), NOON);
+        monitor.check(List.of(down("dev-1")), NOON);
+        monitor.check(List.of(), NOON.plusSeconds(10));
+        monitor.check(List.of(), NOON.plusSeconds(12));
+
+        assertThat(state.log("past-conditions.jsonl", ConditionPeriod.class).read())
+                .containsExactly(
+                        new ConditionPeriod(
+                                "MemberUnhealthy",
+                                Condition.Severity.DEGRADED,
+                                "dev-1",
+                                NOON,
+                                Optional.of(NOON.plusSeconds(10))));
     }
 }
