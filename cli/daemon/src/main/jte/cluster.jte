@@ -52,7 +52,7 @@
         <p class="muted">The members are unknown, because no member responded.</p>
       @else
         <table>
-          <thead><tr><th>Member</th><th>State</th><th>Role</th><th>Host</th><th>Endpoint</th><th>Version</th><th class="number">DB size</th><th class="number">In use</th><th class="number">Lag</th><th class="number">Disk sync</th><th class="number">Commit</th><th class="number">Round trip</th></tr></thead>
+          <thead><tr><th>Member</th><th>State</th><th>Role</th><th>Host</th><th>Endpoint</th><th>Version</th><th class="number">DB size</th><th class="number">In use</th><th class="number">Lag</th><th class="number">Sync p99</th><th class="number">Commit p99</th><th class="number">Round trip</th></tr></thead>
           <tbody>
             @for(var member : status.members())
               <tr>

@@ -11,7 +11,7 @@
         <td class="nowrap wide muted">${TimeRange.second(item.openedAt())}</td>
         <td class="wide">
           @if(item.change().isPresent())
-            <strong>${Text.printable(item.change().get())}</strong> <span class="muted">${Text.printable(item.title())}</span>
+            <strong>${Text.printable(item.change().get())}</strong> <span class="muted">(${Text.printable(item.title())})</span>
           @elseif(item.id().isPresent())
             <strong>${Text.printable(item.title())}</strong>
           @else

@@ -34,9 +34,10 @@
       @template.legend(Mark.STRUCTURE, "structure")
       @template.legend(Mark.HASHKV, "hashkv")
       @template.legend(Mark.RESTORED, "restored")
-      @template.legend(Mark.WARNING, "suspect")
+      @template.legend(Mark.WARNING, "suspect or warning")
       @template.legend(Mark.OK, "drill passed")
-      @template.legend(Mark.BAD, "gap, corrupt or failed")
+      @template.legend(Mark.BAD, "gap, corrupt, failed or critical")
+      @template.legend(Mark.OPERATION, "operation")
     </div>
     !{var spikes = chart.spikes();}
     @if(!spikes.isEmpty())

@@ -8,7 +8,6 @@ import dev.quorate.app.status.model.Incident;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.command.Environment;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.drill.RestoreReadiness;
 
 import java.time.Duration;
@@ -155,7 +154,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     }
 
     private String database() {
-        var quota = status.spec().desiredSettings().map(ClusterSpec.EtcdSettings::quotaBytes);
+        var quota = status.quotaBytes();
         var revision = status.revision().map(Object::toString).orElse("unknown");
         return status.databaseSize()
                 .map(size ->

@@ -52,6 +52,7 @@ public final class PerformanceRecorder {
     private final SlowdownDetector detector;
     private Optional<Performance.Growth> growth;
     private Optional<MetricsRound> previous = Optional.empty();
+    private Optional<Long> quotaBytes;
     private long minute;
     private long forecastMinute;
     private long operationMinute;
@@ -76,6 +77,7 @@ public final class PerformanceRecorder {
         }
         this.detector =
                 new SlowdownDetector(last.map(PerformanceReport::slowdowns).orElse(List.of()));
+        this.quotaBytes = last.flatMap(report -> report.performance().quotaBytes());
         this.growth = last.flatMap(report -> report.performance().growth());
     }
 
@@ -98,6 +100,7 @@ public final class PerformanceRecorder {
         try (Cluster cluster = opener.open()) {
             MetricsRound round = MetricsRound.read(cluster.etcd(), probe.get());
             previous = Optional.of(round);
+            quotaBytes = round.quotaBytes().or(() -> quotaBytes);
             noteOperations();
             Map<Subject, Double> values = Map.of();
             if (earlier.isPresent()) {
@@ -113,10 +116,10 @@ public final class PerformanceRecorder {
             List<Slowdown> slowdowns = detector.update(values, now);
             if (Math.abs(minute - forecastMinute) >= FORECAST_MINUTES) {
                 forecastMinute = minute;
-                growth = forecast(round, now);
+                growth = forecast(now);
                 files.prune(round.names(), now);
             }
-            var performance = new Performance(now, members(round), round.quotaBytes(), growth);
+            var performance = new Performance(now, members(round), quotaBytes, growth);
             PerformanceReport.file(state)
                     .write(
                             new PerformanceReport(PerformanceReport.FORMAT, performance, slowdowns),
@@ -150,20 +153,15 @@ public final class PerformanceRecorder {
         return kept;
     }
 
-    private Optional<Performance.Growth> forecast(MetricsRound round, Instant now)
-            throws IOException {
-        if (round.quotaBytes().isEmpty()) {
+    private Optional<Performance.Growth> forecast(Instant now) throws IOException {
+        if (quotaBytes.isEmpty()) {
             return Optional.empty();
         }
         List<MinuteFile.Minute> sizes =
                 MinuteFile.of(state).read(minute - QuotaForecast.HISTORY.toMinutes(), minute);
         boolean warned = growth.filter(Performance.Growth::urgent).isPresent();
         return new QuotaForecast(
-                        sizes,
-                        round.quotaBytes().get(),
-                        PrefixWrites.current(state, now),
-                        warned,
-                        now)
+                        sizes, quotaBytes.get(), PrefixWrites.current(state, now), warned, now)
                 .growth();
     }
 

@@ -1,5 +1,5 @@
-/// Records each cluster's writes, size and backup results over time, and answers the dashboard's
-/// queries about them.
+/// Records each cluster's writes, size, latencies and backup results over time, and answers the
+/// dashboard's queries about them.
 @NullMarked
 package dev.quorate.app.activity;
 

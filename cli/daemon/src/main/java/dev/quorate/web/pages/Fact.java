@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.MemberFigures;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.app.status.model.Slowdown;
+import dev.quorate.manager.spec.Capability;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -58,16 +59,22 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                 new Fact(
                         "Current keys",
                         total.map(size -> Text.size(size.bytes())).orElse(UNKNOWN),
-                        total.map(size ->
-                                        Text.number(size.keys())
-                                                + (size.keys() == 1 ? " key" : " keys"))
-                                .orElse("")));
+                        usage.snapshot().map(Fact::keyCount).orElse("")));
         facts.add(
                 new Fact(
                         "Old versions",
                         total.map(size -> Text.size(size.historyBytes())).orElse(UNKNOWN),
                         "freed by compaction"));
         return facts;
+    }
+
+    private static String keyCount(KeyUsage.Snapshot snapshot) {
+        long keys = snapshot.total().keys();
+        return "%s %s as of %s"
+                .formatted(
+                        Text.number(keys),
+                        keys == 1 ? "key" : "keys",
+                        TimeRange.minute(snapshot.takenAt()));
     }
 
     static List<Fact> plan(RestoreAdvice.Point point) {
@@ -91,8 +98,8 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                         .orElse(MemberFigures.UNKNOWN);
         List<Fact> all =
                 List.of(
-                        latency("Disk sync", figures.syncSeconds(), Slowdown.Figure.SYNC),
-                        latency("Commit", figures.commitSeconds(), Slowdown.Figure.COMMIT),
+                        latency("Sync p99", figures.syncSeconds(), Slowdown.Figure.SYNC),
+                        latency("Commit p99", figures.commitSeconds(), Slowdown.Figure.COMMIT),
                         latency(
                                 "Round trip",
                                 figures.nearestPeerSeconds(),
@@ -236,6 +243,11 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
     }
 
     private static Fact certificates(ClusterStatus status) {
+        if (!status.spec().can(Capability.ISSUE_CERTIFICATES)
+                && !status.spec().requireExternal().usesTls()
+                && status.certs().earliestExpiry().isEmpty()) {
+            return new Fact("Certificates", "none", "no TLS");
+        }
         var expiry = status.certs().earliestExpiry().map(Instant::parse);
         var left = expiry.map(time -> Duration.between(status.protection().now(), time));
         var value = left.map(Fact::timeLeft);

@@ -62,6 +62,10 @@ public record Incident(
                     Reason.BACKUP_OVERDUE,
                     Reason.RPO_MISSED);
 
+    /// These explain elections and failed proposals. A cause precedes its consequences.
+    private static final List<Reason> SLOWNESS_CAUSES =
+            List.of(Reason.DISK_SLOW, Reason.NETWORK_SLOW, Reason.ELECTIONS_FREQUENT);
+
     /// These make every backup fail.
     private static final Set<Reason> NO_BACKUPS =
             EnumSet.of(Reason.STORE_UNREACHABLE, Reason.BACKUPS_DENIED);
