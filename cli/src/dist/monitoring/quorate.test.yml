@@ -109,6 +109,34 @@ tests:
               summary: "The backups of bad contradict each other or the cluster."
               description: "Run: quorate cluster status -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#historyforked"
+  - name: QuorateEtcdSlow
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="DiskSlow"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="DiskSlow"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateEtcdSlow
+        exp_alerts:
+          - exp_labels: {cluster: bad, reason: DiskSlow, severity: warning}
+            exp_annotations:
+              summary: "Cluster bad is slow."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#diskslow"
+  - name: QuorateQuotaFilling
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="QuotaFilling"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="QuotaFilling"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: QuorateQuotaFilling
+        exp_alerts:
+          - exp_labels: {cluster: bad, reason: QuotaFilling, severity: warning}
+            exp_annotations:
+              summary: "Cluster bad reaches its quota within days."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#quotafilling"
   - name: QuorateRepairBlocked
     interval: 1m
     input_series:

@@ -11,7 +11,7 @@
 @param List<Lane> events
 @param List<dev.quorate.app.cluster.HistoryItem> history
 @template.layout(frame = frame, content = @`
-  @template.heading(frame, entry)
+  @template.heading(frame, entry, false)
   @if(entry.status().isPresent())
     !{var status = entry.status().get();}
     !{var decisions = status.automation().decision().stream().flatMap(each -> each.all()).filter(each -> !each.healthy()).filter(each -> !status.explains(each)).toList();}

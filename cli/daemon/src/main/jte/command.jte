@@ -3,10 +3,14 @@
 @import dev.quorate.Text
 @import dev.quorate.manager.release.Machine
 @param Remedy remedy
-@for(var step : Machine.current().remedies().render(remedy).steps())
+!{var steps = Machine.current().remedies().render(remedy).steps();}
+@for(int i = 0; i < steps.size(); i++)
+  !{var step = steps.get(i);}
+  !{var label = step.alternative() ? "Or:" : "Then:";}
+  !{var text = Text.printable(step.text() + (step.comment().isEmpty() ? "" : "  # " + step.comment()));}
   @if(step.kind() == RemedyStep.Kind.CHECK || step.kind() == RemedyStep.Kind.REPEAT)
-    <p>${Text.printable(step.line())}</p>
+    <p>@if(i > 0)<strong>${label}</strong> @endif${text}</p>
   @else
-    <div class="command"><code>${Text.printable(step.line())}</code><button type="button">Copy</button></div>
+    <div class="command">@if(i > 0)<strong>${label}</strong>@endif<code>${text}</code><button type="button">Copy</button></div>
   @endif
 @endfor

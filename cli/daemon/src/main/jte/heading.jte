@@ -2,6 +2,7 @@
 @import dev.quorate.Text
 @param Frame frame
 @param dev.quorate.app.status.LiveStatus.Entry entry
+@param boolean namesCause = true
 !{var verdict = HealthLabel.of(entry, frame.now());}
 !{var staleness = HealthLabel.staleness(entry, frame.now());}
 <div class="row">
@@ -17,4 +18,9 @@
     <p>${entry.status().isEmpty() ? "The status is unknown" : "The status is out of date"}: ${Text.printable(staleness.get())}</p>
     @template.command(Subcommand.CLUSTER_STATUS.on(entry.name()))
   </div>
+@endif
+@if(namesCause)
+  @for(var incident : entry.status().stream().flatMap(each -> each.incidents().stream()).filter(each -> each.first().needsAttention()).limit(1).toList())
+    <p class="notice ${Mark.of(incident.first()).color}">${Text.printable(incident.causes().getFirst())} · <a href="/clusters/${entry.name()}#conditions">What to do</a></p>
+  @endfor
 @endif

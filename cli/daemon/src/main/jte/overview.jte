@@ -47,7 +47,7 @@
               </td>
             </tr>
             @if(!row.causes().isEmpty())
-              <tr class="cause"><td></td><td class="wide ${row.verdict().mark.color}" colspan="9">${Text.shortened(String.join("; ", row.causes()), 300)}</td></tr>
+              <tr class="cause"><td></td><td class="wide ${row.verdict().mark.color}" colspan="9">@for(var cause : row.causes())<p>${Text.shortened(cause, 200)}</p>@endfor</td></tr>
             @endif
           @endfor
         </tbody>

@@ -37,7 +37,6 @@
       @template.legend(Mark.WARNING, "suspect or warning")
       @template.legend(Mark.OK, "drill passed")
       @template.legend(Mark.BAD, "gap, corrupt, failed or critical")
-      @template.legend(Mark.OPERATION, "operation")
     </div>
     !{var spikes = chart.spikes();}
     @if(!spikes.isEmpty())

@@ -56,6 +56,20 @@ groups:
           summary: "The backups of {{ $labels.cluster }} contradict each other or the cluster."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
+      - alert: QuorateEtcdSlow
+        expr: quorate_cluster_condition{reason=~"DiskSlow|NetworkSlow|ElectionsFrequent|ProposalsFailing"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} is slow."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
+      - alert: QuorateQuotaFilling
+        expr: quorate_cluster_condition{reason="QuotaFilling"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} reaches its quota within days."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
       - alert: QuorateRepairBlocked
         expr: quorate_auto_repair_blocked == 1
         for: 10m

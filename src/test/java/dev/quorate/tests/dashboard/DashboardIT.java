@@ -3,9 +3,13 @@ package dev.quorate.tests.dashboard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 
@@ -17,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -95,6 +100,7 @@ class DashboardIT {
 
             page.locator("td a", text("shop")).click();
             watchMemberFailAndRecover(page);
+            unfoldWaits(page);
 
             page.locator("header a", text("Keys")).click();
             page.locator("main", text(HOSTILE)).waitFor();
@@ -144,6 +150,25 @@ class DashboardIT {
         }
         member.getByText("healthy").waitFor();
         page.locator("#history", text("repair")).waitFor();
+    }
+
+    private static void unfoldWaits(Page page) throws IOException {
+        recordPastWait("first wait");
+        Locator first = page.locator("#waits td", text("first wait"));
+        page.locator("#waits", text("first wait")).waitFor();
+        assertThat(first.isVisible()).isFalse();
+        page.locator("#waits summary").click();
+
+        // This row becomes visible only if a refresh leaves the list unfolded.
+        recordPastWait("second wait");
+        page.locator("#waits td", text("second wait")).waitFor();
+    }
+
+    private static void recordPastWait(String text) throws IOException {
+        StoredClusterState state = ManagerState.open(QUORATE.stateRoot()).clusterDirectory("shop");
+        var wait = ClusterEvent.of(Instant.now(), "wait", text, "daemon");
+        state.append(wait);
+        state.append(wait.ended(Instant.now()));
     }
 
     private static void restoreDeletedKeys(Page page) throws Exception {

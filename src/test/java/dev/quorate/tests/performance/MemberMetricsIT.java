@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberMetrics;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.spec.value.ClusterVersion;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -46,6 +49,7 @@ class MemberMetricsIT {
             assertThat(first.quotaBytes()).contains(2L << 30);
             await().atMost(Duration.ofMinutes(1))
                     .pollInterval(Duration.ofSeconds(1))
+                    .ignoreException(EtcdException.class)
                     .untilAsserted(() -> {
                         MemberMetrics page = etcd.metrics(endpoint, TIMEOUT);
                         MemberMetrics.Increase increase = page.since(first).orElseThrow();
@@ -56,6 +60,8 @@ class MemberMetricsIT {
                                                 increase.leaderChanges(),
                                                 increase.failedProposals()))
                                 .allMatch(Optional::isPresent);
+                        assertThat(etcd.clusterVersion(endpoint, TIMEOUT))
+                                .isEqualTo(ClusterVersion.of(EtcdVersion.parse(version).minor()));
                         // Counting from the start saves the 30 seconds until the second sample.
                         assertThat(
                                         new MemberMetrics.Increase(page.samples())

@@ -8,6 +8,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
+import dev.quorate.app.status.model.Performance;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.cluster.StatusScreen.Rank;
@@ -46,6 +47,14 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         addVerdict(screen);
         screen.add(Rank.ESSENTIAL, "Quorum", quorum());
         screen.add(Rank.NOTE, "Database", database());
+        if (wide || status.performance().isPresent()) {
+            screen.add(
+                    Rank.BACKGROUND,
+                    "Latency",
+                    status.performance()
+                            .map(Performance::summary)
+                            .orElse("unknown: no daemon has measured it in the last 5 minutes"));
+        }
         addProtection(screen);
         addAutomation(screen);
         addWarnings(screen);

@@ -14,7 +14,6 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -81,10 +80,15 @@ record MetricsRound(
 
     /// Returns the figures of the members that have run since an earlier round, by name.
     Map<String, MemberFigures> figuresSince(MetricsRound earlier) {
+        Map<List<String>, Double> links = links(earlier);
         var figures = new HashMap<String, MemberFigures>();
         increases(earlier)
                 .forEach((member, increase) -> {
-                    Collection<Double> trips = roundTrips(increase).values();
+                    List<Double> trips =
+                            links.entrySet().stream()
+                                    .filter(link -> link.getKey().contains(member))
+                                    .map(Map.Entry::getValue)
+                                    .toList();
                     figures.put(
                             member,
                             new MemberFigures(
@@ -117,15 +121,9 @@ record MetricsRound(
                                                 new Subject(Figure.FAILED_PROPOSALS, own), value));
                     }
                     increase.leaderChanges().ifPresent(elections::add);
-                    roundTrips(increase)
-                            .forEach((peer, value) ->
-                                    values.merge(
-                                            new Subject(
-                                                    Figure.ROUND_TRIP,
-                                                    Stream.of(member, peer).sorted().toList()),
-                                            value,
-                                            Math::max));
                 });
+        links(earlier)
+                .forEach((ends, value) -> values.put(new Subject(Figure.ROUND_TRIP, ends), value));
         // A member that stops or restarts explains an election. One that loses and finds the same
         // leader counts a change that the others have not seen.
         if (!elections.isEmpty() && elections.size() == earlier.pages.size()) {
@@ -144,6 +142,21 @@ record MetricsRound(
             }
         }
         return increases;
+    }
+
+    /// Returns the round trip of each link by its sorted ends. The slower end counts, because a
+    /// proxy or a firewall may delay the connections of only one.
+    private Map<List<String>, Double> links(MetricsRound earlier) {
+        var links = new LinkedHashMap<List<String>, Double>();
+        increases(earlier)
+                .forEach((member, increase) ->
+                        roundTrips(increase)
+                                .forEach((peer, value) ->
+                                        links.merge(
+                                                Stream.of(member, peer).sorted().toList(),
+                                                value,
+                                                Math::max)));
+        return links;
     }
 
     /// Skips the peers that are down, because etcd keeps recording their last round trip.

@@ -96,6 +96,8 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
     /// Returns whether a condition is a known one, or its next stage.
     boolean leadsTo(Condition condition) {
         return has(condition)
+                || (condition.type() == Condition.Type.PERFORMANCE
+                        && (has(Reason.ELECTIONS_FREQUENT) || has(Reason.PROPOSALS_FAILING)))
                 || (condition.reason() == Reason.DISK_FULL && has(Reason.DISK_LOW))
                 || (condition.reason() == Reason.CERTIFICATE_INVALID
                         && has(Reason.CERTIFICATE_EXPIRING));

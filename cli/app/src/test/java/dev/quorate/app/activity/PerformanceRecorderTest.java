@@ -206,9 +206,9 @@ class PerformanceRecorderTest {
         return PerformanceReport.current(cluster.state(), now).orElseThrow().performance();
     }
 
+    /// Delays only the connections that the first member opens.
     private void slowLink(int one, int other) {
         members.get(one - 1).slowLinks.put(other, 0.2);
-        members.get(other - 1).slowLinks.put(one, 0.2);
     }
 
     @Test
@@ -247,7 +247,7 @@ class PerformanceRecorderTest {
         leader.sync = 0.2;
         pass(1);
         leader.writes = 0;
-        assertThat(pass(10)).hasSize(1);
+        assertThat(pass(10)).containsExactly("dev-2: disk sync p99 was 255ms 10m ago");
         assertThat(performance().of("dev-2").syncSeconds()).isEmpty();
         restartDaemon();
         assertThat(pass(2)).hasSize(1);
@@ -262,6 +262,7 @@ class PerformanceRecorderTest {
     void namesTheMemberWhoseLinkIsSlowAndNotItsPeers() throws Exception {
         slowLink(1, 3);
         assertThat(pass(8)).containsExactly("the round trip between dev-1 and dev-3 is 200ms");
+        assertThat(performance().summary()).contains("peer round trip 200ms");
         slowLink(2, 3);
         assertThat(pass(8)).containsExactly("dev-3: the round trip to its peers is 200ms");
         assertThat(performance().summary()).endsWith("peer round trip 200ms (dev-3)");

@@ -110,6 +110,9 @@ public record Incident(
         if (concernsMembers(condition, all)) {
             return Reason.MEMBER_UNHEALTHY;
         }
+        if (reason == Reason.ELECTIONS_FREQUENT || reason == Reason.PROPOSALS_FAILING) {
+            return SLOWNESS_CAUSES.stream().filter(reasons::contains).findFirst().orElse(reason);
+        }
         if (needsStore(condition) && reasons.contains(Reason.STORE_UNREACHABLE)) {
             return Reason.STORE_UNREACHABLE;
         }

@@ -79,9 +79,25 @@ public record Performance(
                                 slowest(MemberFigures::syncSeconds),
                                 slowest(MemberFigures::commitSeconds));
         if (members.size() > 1) {
-            text += ", peer round trip " + slowest(MemberFigures::nearestPeerSeconds);
+            text += ", peer round trip " + roundTrip();
         }
         return unread.isEmpty() ? text : text + "; unknown for " + String.join(", ", unread);
+    }
+
+    /// The nearest peer singles out a member with a slow link, but hides one slow link between two
+    /// members.
+    private String roundTrip() {
+        if (anySlow(MemberFigures::farthestPeerSeconds)
+                && !anySlow(MemberFigures::nearestPeerSeconds)) {
+            return slowest(MemberFigures::farthestPeerSeconds);
+        }
+        return slowest(MemberFigures::nearestPeerSeconds);
+    }
+
+    private boolean anySlow(Function<MemberFigures, Optional<Double>> roundTrip) {
+        return members.stream()
+                .flatMap(each -> roundTrip.apply(each.figures()).stream())
+                .anyMatch(seconds -> seconds > Slowdown.Figure.ROUND_TRIP.threshold());
     }
 
     private String slowest(Function<MemberFigures, Optional<Double>> figure) {

@@ -12,6 +12,8 @@ import dev.quorate.app.status.model.Slowdown;
 import dev.quorate.app.status.model.Slowdown.Figure;
 import dev.quorate.manager.observe.MemberView;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -30,6 +32,9 @@ final class PerformanceRules {
                     Rule.single(PerformanceRules::quota));
 
     private static final int PREFIX_LENGTH_MAX = 40;
+
+    /// A value is current until the next measurement is overdue.
+    private static final Duration CURRENT = Duration.ofMinutes(2);
 
     private PerformanceRules() {}
 
@@ -51,11 +56,11 @@ final class PerformanceRules {
         var conditions = new ArrayList<Condition>();
         byMember.forEach((member, slow) -> {
             String message =
-                    "%s: disk %s p99 is %s"
+                    "%s: disk %s p99 %s"
                             .formatted(
                                     member,
                                     slow.figure() == Figure.SYNC ? "sync" : "commit",
-                                    MemberFigures.latency(slow.value()));
+                                    latency(slow, facts.now()));
             Remedy check =
                     Remedy.check(
                             "stop other I/O on the disk of %s, or give it a faster disk"
@@ -76,12 +81,12 @@ final class PerformanceRules {
             return Optional.empty();
         }
         Slowdown worst = links.getFirst();
-        String time = MemberFigures.latency(worst.value());
+        String time = latency(worst, facts.now());
         Optional<String> member = commonEnd(links);
         String message;
         Remedy remedy;
         if (member.isPresent()) {
-            message = "%s: the round trip to its peers is %s".formatted(member.get(), time);
+            message = "%s: the round trip to its peers %s".formatted(member.get(), time);
             remedy =
                     moveLeaderFrom(facts, member.get())
                             .then(
@@ -90,7 +95,7 @@ final class PerformanceRules {
                                                     + member.get()));
         } else {
             String ends = String.join(" and ", worst.members());
-            message = "the round trip between %s is %s".formatted(ends, time);
+            message = "the round trip between %s %s".formatted(ends, time);
             if (links.size() > 1) {
                 message += " (%d slow links)".formatted(links.size());
             }
@@ -100,6 +105,15 @@ final class PerformanceRules {
                 Condition.of(Reason.NETWORK_SLOW, message)
                         .withSince(worst.since())
                         .withRemedy(remedy));
+    }
+
+    /// Returns `is 180ms`, or `was 180ms 4m ago` while the member recovers, is idle or is down.
+    private static String latency(Slowdown slow, Instant now) {
+        String value = MemberFigures.latency(slow.value());
+        Duration age = Duration.between(slow.seenAt(), now);
+        return age.compareTo(CURRENT) < 0
+                ? "is " + value
+                : "was %s %dm ago".formatted(value, age.toMinutes());
     }
 
     /// Returns the member that all slow links share. A single link does not show which end is at
