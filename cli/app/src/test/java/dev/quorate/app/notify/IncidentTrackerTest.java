@@ -127,6 +127,22 @@ class IncidentTrackerTest {
     }
 
     @Test
+    void electionsAndTheSlowDiskThatExplainsThemAreOneIncident() {
+        Condition elections = Condition.of(Reason.ELECTIONS_FREQUENT, "4 elections");
+
+        lasts(60, elections);
+        lasts(60, elections, Condition.of(Reason.DISK_SLOW, "a", "slow"));
+        lasts(60, elections);
+        lasts(30);
+
+        assertThat(sent())
+                .containsExactly(
+                        "firing ElectionsFrequent",
+                        "firing DiskSlow a",
+                        "resolved DiskSlow a, ElectionsFrequent");
+    }
+
+    @Test
     void plannedWorkHidesNeitherAnotherFaultNorItsOwnFailure() {
         planned = Set.of(down("a"), LAST);
         lasts(60, down("a"));
