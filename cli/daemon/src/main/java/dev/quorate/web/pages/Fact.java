@@ -6,6 +6,10 @@ import dev.quorate.app.activity.RestoreAdvice;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.MemberFigures;
+import dev.quorate.app.status.model.MemberStatus;
+import dev.quorate.app.status.model.Slowdown;
+import dev.quorate.manager.spec.Capability;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -55,16 +59,22 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                 new Fact(
                         "Current keys",
                         total.map(size -> Text.size(size.bytes())).orElse(UNKNOWN),
-                        total.map(size ->
-                                        Text.number(size.keys())
-                                                + (size.keys() == 1 ? " key" : " keys"))
-                                .orElse("")));
+                        usage.snapshot().map(Fact::keyCount).orElse("")));
         facts.add(
                 new Fact(
                         "Old versions",
                         total.map(size -> Text.size(size.historyBytes())).orElse(UNKNOWN),
                         "freed by compaction"));
         return facts;
+    }
+
+    private static String keyCount(KeyUsage.Snapshot snapshot) {
+        long keys = snapshot.total().keys();
+        return "%s %s as of %s"
+                .formatted(
+                        Text.number(keys),
+                        keys == 1 ? "key" : "keys",
+                        TimeRange.minute(snapshot.takenAt()));
     }
 
     static List<Fact> plan(RestoreAdvice.Point point) {
@@ -78,6 +88,30 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                         Text.duration(point.estimateSeconds()),
                         "for the whole cluster" + (point.measured() ? "" : "; not measured yet")),
                 new Fact("Download", Text.size(point.bytes()), "starts from " + point.backup()));
+    }
+
+    /// Returns a member's current latencies.
+    static List<Fact> latencies(ClusterStatus status, MemberStatus member) {
+        MemberFigures figures =
+                status.performance()
+                        .map(known -> known.of(member.label()))
+                        .orElse(MemberFigures.UNKNOWN);
+        List<Fact> all =
+                List.of(
+                        latency("Sync p99", figures.syncSeconds(), Slowdown.Figure.SYNC),
+                        latency("Commit p99", figures.commitSeconds(), Slowdown.Figure.COMMIT),
+                        latency(
+                                "Round trip",
+                                figures.nearestPeerSeconds(),
+                                Slowdown.Figure.ROUND_TRIP));
+        return member.responded()
+                ? all
+                : all.stream().map(each -> new Fact(each.label, "-", "")).toList();
+    }
+
+    private static Fact latency(String label, Optional<Double> seconds, Slowdown.Figure figure) {
+        return new Fact(label, seconds.map(MemberFigures::latency).orElse(UNKNOWN), "")
+                .markedIf(seconds.isPresent() && seconds.get() > figure.threshold(), Mark.WARNING);
     }
 
     /// Formats a rate so that rare writes do not appear as none.
@@ -97,19 +131,20 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
 
     private static Fact database(ClusterStatus status) {
         var size = status.databaseSize();
-        var settings = status.spec().desiredSettings();
-        if (size.isEmpty() || settings.isEmpty()) {
+
+        if (size.isEmpty() || status.quotaBytes().isEmpty()) {
             return new Fact(
                     "Database",
                     size.map(Text::size).orElse(UNKNOWN),
                     size.isEmpty() ? "" : "quota unknown");
         }
-        var quota = settings.get().quotaBytes();
+        var quota = status.quotaBytes().get();
         var percent = size.get() * 100 / quota;
         return new Fact(
                         "Database",
                         Text.size(size.get()),
                         "%s%% of %s".formatted(percent == 0 ? "<1" : percent, Text.size(quota)))
+                .markedFor(status, Reason.QUOTA_FILLING)
                 .markedIf(
                         percent >= QUOTA_WARNING_PERCENT, percent >= 100 ? Mark.BAD : Mark.WARNING);
     }
@@ -208,6 +243,11 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
     }
 
     private static Fact certificates(ClusterStatus status) {
+        if (!status.spec().can(Capability.ISSUE_CERTIFICATES)
+                && !status.spec().requireExternal().usesTls()
+                && status.certs().earliestExpiry().isEmpty()) {
+            return new Fact("Certificates", "none", "no TLS");
+        }
         var expiry = status.certs().earliestExpiry().map(Instant::parse);
         var left = expiry.map(time -> Duration.between(status.protection().now(), time));
         var value = left.map(Fact::timeLeft);

@@ -69,6 +69,10 @@ public record Incident(
                     Reason.BACKUP_OVERDUE,
                     Reason.RPO_MISSED);
 
+    /// These explain elections and failed proposals. A cause precedes its consequences.
+    private static final List<Reason> SLOWNESS_CAUSES =
+            List.of(Reason.DISK_SLOW, Reason.NETWORK_SLOW, Reason.ELECTIONS_FREQUENT);
+
     /// These make every backup fail.
     private static final Set<Reason> NO_BACKUPS =
             EnumSet.of(Reason.STORE_UNREACHABLE, Reason.BACKUPS_DENIED);
@@ -105,6 +109,9 @@ public record Incident(
         }
         if (concernsMembers(condition, all)) {
             return Reason.MEMBER_UNHEALTHY;
+        }
+        if (reason == Reason.ELECTIONS_FREQUENT || reason == Reason.PROPOSALS_FAILING) {
+            return SLOWNESS_CAUSES.stream().filter(reasons::contains).findFirst().orElse(reason);
         }
         if (needsStore(condition) && reasons.contains(Reason.STORE_UNREACHABLE)) {
             return Reason.STORE_UNREACHABLE;
