@@ -274,8 +274,9 @@ class NotificationsIT {
 
         pause();
         cluster.process("local-1").kill();
-        receiver.await("/hook", "QuorateMemberUnhealthy", "firing");
-        quorate.succeed("member", "replace", "prod-1", "-c", "prod", "--yes");
+        var alert = receiver.await("/hook", "QuorateMemberUnhealthy", "firing");
+        quorate.succeed(
+                "member", "replace", alert.at("/labels/subject").asString(), "-c", "prod", "--yes");
         receiver.await("/hook", "QuorateMemberUnhealthy", "resolved");
 
         assertThat(receiver.calls("/hook"))

@@ -29,7 +29,7 @@ final class Operator {
     static final List<String> STATUS = List.of("cluster", "status", "prod");
 
     private static final Pattern ADVICE =
-            Pattern.compile("(?m)^(?:next|Next): .*(?:\\n(?: {6}|Then: |Or: ).*)*");
+            Pattern.compile("(?m)^(?:next|Next): .*(?:\\n(?: {6}|Then: |Or: |  and ).*)*");
     private static final Pattern WORD = Pattern.compile("(?:'[^']*'|[^\\s'])+");
     private static final Pattern PROMPT = Pattern.compile("\\[y/N]|Type the cluster name");
     private static final Pattern REPEAT = Pattern.compile("same command|command again");

@@ -199,6 +199,7 @@ class OutageScreensTest {
                     // Unlike a real server, the model reports the log of a member that has just
                     // started.
                     story.deployment.pass(31);
+                    story.backUp();
                     script.play(story);
                 });
     }

@@ -133,7 +133,9 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                                 copy.currentAsOf().isPresent()
                                                         ? Text.age(copy.lagSeconds()) + " behind"
                                                         : "no complete copy yet")));
-        screen.add(Rank.CONTEXT, "Recovery", recovery(recovery));
+        String proviso =
+                status.has(Reason.STORE_UNREACHABLE) ? "only if the backup store returns: " : "";
+        screen.add(Rank.CONTEXT, "Recovery", proviso + recovery(recovery));
         screen.add(
                 recovery.readiness().isEmpty() ? Rank.BACKGROUND : Rank.NOTE,
                 "Preflight",

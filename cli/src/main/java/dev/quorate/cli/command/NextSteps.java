@@ -21,9 +21,17 @@ final class NextSteps {
 
     static List<String> lines(Remedy remedy) {
         var lines = new ArrayList<String>();
+        String following = "Then: ";
         for (RemedyStep step : remedy.steps()) {
-            String label = step.alternative() ? "Or:   " : "Then: ";
-            lines.addAll(lines(lines.isEmpty() ? "Next: " : label, step));
+            if (lines.isEmpty()) {
+                lines.addAll(lines("Next: ", step));
+            } else if (step.alternative()) {
+                lines.addAll(lines("Or:   ", step));
+                // The steps after an alternative belong to it.
+                following = "  and ";
+            } else {
+                lines.addAll(lines(following, step));
+            }
         }
         return lines;
     }

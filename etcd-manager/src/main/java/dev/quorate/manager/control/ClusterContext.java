@@ -565,7 +565,7 @@ public record ClusterContext(
         if (last.request().equals(ClusterRecord.Request.UNKNOWN)) {
             return record.external() ? undo : recover.comment("resume it").or(undo);
         }
-        Remedy resume = Remedy.rerun(last.command()).comment("resume it");
+        Remedy resume = Remedy.rerun(last.command()).comment("resume it, at the same revision");
         if (last.request().equals(ClusterRecord.Request.UNDO)) {
             return resume;
         }

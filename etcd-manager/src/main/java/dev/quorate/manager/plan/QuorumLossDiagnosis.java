@@ -95,7 +95,7 @@ record QuorumLossDiagnosis(PlanContext context) {
         return Subcommand.DOCTOR
                 .on(cluster)
                 .comment("checks SSH and the network")
-                .then(recoverQuorum().comment("only if the hosts are lost for good"));
+                .then(recoverQuorum().comment("only if the hosts are lost; power them off first"));
     }
 
     private static String named(HostView host) {

@@ -197,7 +197,7 @@ final class MemberRemedies {
         return check.then(
                 Subcommand.DR_RECOVER_QUORUM
                         .on(cluster)
-                        .comment("only if the hosts are lost for good"));
+                        .comment("only if the hosts are lost; power them off first"));
     }
 
     private static Remedy repairCommand(
@@ -211,6 +211,9 @@ final class MemberRemedies {
                 .filter(member -> quorum.held() && member.needsReplacement())
                 .findFirst()
                 .map(member -> Subcommand.MEMBER_REPLACE.on(cluster).with(member.label()))
-                .orElse(Subcommand.CLUSTER_APPLY.on(cluster));
+                .orElse(
+                        Subcommand.CLUSTER_APPLY
+                                .on(cluster)
+                                .comment(quorum.held() ? "" : "starts the members that are down"));
     }
 }
