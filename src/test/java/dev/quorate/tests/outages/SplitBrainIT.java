@@ -126,7 +126,7 @@ class SplitBrainIT {
     }
 
     private static String printed(CommandRun run, String comment) {
-        return Pattern.compile("quorate (.*?)\\s+#  " + comment)
+        return Pattern.compile("quorate (.*?)\\s+# " + comment)
                 .matcher(run.err())
                 .results()
                 .findFirst()

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -72,6 +73,33 @@ class NotificationScenariosTest {
     }
 
     @Test
+    void restoreThatHangsIsNoLongerPlanned() throws IOException {
+        Story.play(story -> {
+            Condition unfinished =
+                    Condition.of(Condition.Reason.LIFECYCLE_INCOMPLETE, "not finished");
+            var explained = new ArrayList<Boolean>();
+            String restore = story.backUp();
+            story.deployment.manager.plan(
+                    30,
+                    _ -> {
+                        StoredClusterState state =
+                                stateOf(
+                                        story.deployment,
+                                        new ModelPorts(story.deployment, "monitor").ports());
+                        Instant now = story.deployment.site.now();
+                        explained.add(new PlannedWork(state, now).explains(unfinished));
+                        explained.add(
+                                new PlannedWork(state, now.plus(Duration.ofMinutes(30)))
+                                        .explains(unfinished));
+                    });
+
+            story.run(restore).expect(0);
+
+            assertThat(explained).containsExactly(true, false);
+        });
+    }
+
+    @Test
     void restartThatFailsIsSent() throws IOException {
         Story.play(story -> {
             var monitor = new Monitor(story.deployment);
@@ -113,6 +141,14 @@ class NotificationScenariosTest {
         });
     }
 
+    private static StoredClusterState stateOf(Deployment deployment, Ports ports)
+            throws IOException {
+        return new Services(Map.of("QUORATE_HOME", deployment.home().toString()), ports)
+                .clusters()
+                .managerState()
+                .clusterDirectory(Deployment.CLUSTER);
+    }
+
     /// Queues notifications, and never delivers them.
     private static final class Monitor {
         private static final Duration TICK = Duration.ofMillis(25);
@@ -135,8 +171,7 @@ class NotificationScenariosTest {
             Ports ports = model.ports();
             var services =
                     new Services(Map.of("QUORATE_HOME", deployment.home().toString()), ports);
-            StoredClusterState state =
-                    services.clusters().managerState().clusterDirectory(Deployment.CLUSTER);
+            StoredClusterState state = stateOf(deployment, ports);
             List<Condition> previous = List.of();
             while (true) {
                 List<Condition> found =

@@ -170,6 +170,13 @@ class StatusScenariosTest {
             story.deployment.pass(15);
 
             story.expect("CRITICAL", "BackupsMissing");
+
+            story.run("cluster pause --reason audit").expect(0);
+            story.deployment.wipe(2, false);
+            story.deployment.pass(3);
+            assertThat(story.run("cluster status").expect(4).err())
+                    .as("a repair does not wait for the backups")
+                    .contains("Next: quorate member replace prod-2");
         });
     }
 

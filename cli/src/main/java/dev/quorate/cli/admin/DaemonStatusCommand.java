@@ -121,7 +121,7 @@ public final class DaemonStatusCommand extends BaseCommand {
             terminal.data("");
             terminal.data(conditions);
         }
-        terminal.nextAfterStatus(next.stream().collect(Remedy.inOrder()));
+        next.stream().distinct().forEach(terminal::nextAfterStatus);
     }
 
     /// The list has the remedies of all clusters, so each must say which it is for.

@@ -1,7 +1,9 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.ClusterStatus;
+import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
@@ -20,6 +22,7 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 
 /// Implements `cluster status`.
@@ -87,12 +90,18 @@ public final class ClusterStatusCommand extends BaseCommand {
     }
 
     private static void printOtherRemedies(Terminal terminal, ClusterStatus status) {
+        var printed = new HashSet<>(status.next().orElse(Remedy.NONE).steps());
         for (Incident incident : status.incidents()) {
-            if (incident.next().isPresent() && !incident.next().equals(status.next())) {
-                terminal.note(
-                        "\nAfter that, for %s:"
-                                .formatted(incident.faults().getFirst().reason().text()));
-                terminal.nextSteps(incident.next().get()).forEach(terminal::note);
+            for (Condition fault : incident.faults()) {
+                Remedy remedy = fault.remedy().orElse(Remedy.NONE);
+                if (printed.addAll(remedy.steps())) {
+                    terminal.note(
+                            "\nAfter that, for %s:"
+                                    .formatted(
+                                            (fault.reason().text() + " " + fault.subject())
+                                                    .strip()));
+                    terminal.nextSteps(remedy).forEach(terminal::note);
+                }
             }
         }
     }

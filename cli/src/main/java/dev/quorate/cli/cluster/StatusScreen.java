@@ -9,6 +9,8 @@ import java.util.List;
 
 /// Collects labeled lines, and fits them into a number of rows of [Text#SCREEN_COLUMNS].
 final class StatusScreen {
+    private static final String MORE =
+            "More       add -o wide for the full text and the steps for each fault";
     private static final int LABEL_WIDTH = 11;
     private static final int WRAPPED_ROWS_MAX = 4;
 
@@ -80,12 +82,14 @@ final class StatusScreen {
         long omitted =
                 lines.stream().filter(line -> line.rank() != Rank.BACKGROUND).count()
                         - shown.size();
+        boolean incomplete =
+                shown.stream()
+                        .anyMatch(line ->
+                                line.rank() == Rank.CAUSE || !line.shortened().equals(line.rows()));
         if (omitted > 0) {
-            rows.add(
-                    "More       add -o wide for the full text and "
-                            + Text.count(omitted, "more line"));
-        } else if (shown.stream().anyMatch(line -> !line.shortened().equals(line.rows()))) {
-            rows.add("More       add -o wide for the full text");
+            rows.add(MORE + " (%s)".formatted(Text.count(omitted, "more line")));
+        } else if (incomplete) {
+            rows.add(MORE);
         }
         return rows;
     }

@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.model.Performance;
+import dev.quorate.app.status.model.SecondaryReport;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.cluster.StatusScreen.Rank;
@@ -133,8 +134,14 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                                 copy.currentAsOf().isPresent()
                                                         ? Text.age(copy.lagSeconds()) + " behind"
                                                         : "no complete copy yet")));
-        String proviso =
-                status.has(Reason.STORE_UNREACHABLE) ? "only if the backup store returns: " : "";
+        boolean hasCopy = recovery.secondary().flatMap(SecondaryReport::currentAsOf).isPresent();
+        String proviso = "";
+        if (status.has(Reason.STORE_UNREACHABLE)) {
+            proviso =
+                    hasCopy
+                            ? "see the secondary store; if the primary returns: "
+                            : "only if the backup store returns: ";
+        }
         screen.add(Rank.CONTEXT, "Recovery", proviso + recovery(recovery));
         screen.add(
                 recovery.readiness().isEmpty() ? Rank.BACKGROUND : Rank.NOTE,

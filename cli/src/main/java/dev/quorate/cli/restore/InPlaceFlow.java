@@ -99,7 +99,10 @@ final class InPlaceFlow extends InPlaceOptions {
         plan.restore().ifPresent(restore -> losses.add("so far: " + RestoreView.loss(restore)));
         losses.addAll(plan.sourceLacks());
         if (losses.isEmpty()) {
-            losses.add("none known");
+            losses.add(
+                    plan.resumed()
+                            ? "none beyond what the interrupted restore has discarded"
+                            : "none known");
         }
         var lines = new ArrayList<String>();
         losses.forEach(

@@ -22,7 +22,9 @@ class StatusScreenTest {
         assertThat(rows)
                 .hasSize(3)
                 .startsWith("Status     CRITICAL")
-                .endsWith("More       add -o wide for the full text and 2 more lines");
+                .endsWith(
+                        "More       add -o wide for the full text and the steps for each fault (2"
+                                + " more lines)");
         assertThat(rows.get(1)).hasSize(100).endsWith("…");
         assertThat(screen.complete()).hasSize(5);
     }

@@ -265,7 +265,7 @@ record RestartPolicy(PlanContext context) {
         String when =
                 context.view().quorum().held()
                         ? "if the member cannot recover"
-                        : "once the other members have quorum";
+                        : "if it cannot recover, once the others have quorum";
         return new Refuse(
                 ErrorCode.CRASH_LOOP,
                 problem,

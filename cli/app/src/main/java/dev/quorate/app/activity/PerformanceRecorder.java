@@ -160,9 +160,13 @@ public final class PerformanceRecorder {
         List<MinuteFile.Minute> sizes =
                 MinuteFile.of(state).read(minute - QuotaForecast.HISTORY.toMinutes(), minute);
         boolean warned = growth.filter(Performance.Growth::urgent).isPresent();
-        return new QuotaForecast(
-                        sizes, quotaBytes.get(), PrefixWrites.current(state, now), warned, now)
-                .growth();
+        var forecast =
+                new QuotaForecast(
+                        sizes, quotaBytes.get(), PrefixWrites.current(state, now), warned, now);
+        Optional<Performance.Growth> found = forecast.growth();
+        return found.filter(Performance.Growth::urgent)
+                .or(() -> growth.filter(forecast::cannotRefute))
+                .or(() -> found);
     }
 
     private List<Performance.Measured> members(MetricsRound round) throws IOException {

@@ -47,6 +47,9 @@ record QuotaForecast(
     /// An earlier peak above this share of the quota does not show that a rise is harmless.
     private static final double HARMLESS_PEAK = 0.8;
 
+    /// A size below this share of its peak shows that space was freed.
+    private static final double CLEAR_DROP = 0.8;
+
     /// @param horizon how close the quota must be for a warning
     private record Scale(Duration part, Duration horizon) {}
 
@@ -60,14 +63,36 @@ record QuotaForecast(
                 .or(() -> all.reversed().stream().findFirst());
     }
 
-    private Optional<Growth> growthAt(Scale scale) {
+    /// Returns whether an earlier warning still stands for lack of data, as after a takeover: its
+    /// time has not passed, and no space was freed.
+    boolean cannotRefute(Growth earlier) {
+        boolean observed = SCALES.stream().allMatch(scale -> isObserved(parts(scale), scale));
+        long current = MinuteFile.number(now);
+        boolean shrank =
+                sizes(current - 10, current + 1).getMin()
+                        < sizes(0, current + 1).getMax() * CLEAR_DROP;
+        return earlier.urgent() && !observed && !shrank && now.isBefore(earlier.quotaReachedAt());
+    }
+
+    private long start(Scale scale) {
+        return MinuteFile.number(now) + 1 - PARTS * scale.part().toMinutes();
+    }
+
+    private List<LongSummaryStatistics> parts(Scale scale) {
         long length = scale.part().toMinutes();
-        long start = MinuteFile.number(now) + 1 - PARTS * length;
-        List<LongSummaryStatistics> parts =
-                LongStream.range(0, PARTS)
-                        .mapToObj(i -> sizes(start + i * length, start + (i + 1) * length))
-                        .toList();
-        if (parts.stream().anyMatch(part -> part.getCount() < length / 2)) {
+        long start = start(scale);
+        return LongStream.range(0, PARTS)
+                .mapToObj(i -> sizes(start + i * length, start + (i + 1) * length))
+                .toList();
+    }
+
+    private static boolean isObserved(List<LongSummaryStatistics> parts, Scale scale) {
+        return parts.stream().allMatch(part -> part.getCount() >= scale.part().toMinutes() / 2);
+    }
+
+    private Optional<Growth> growthAt(Scale scale) {
+        List<LongSummaryStatistics> parts = parts(scale);
+        if (!isObserved(parts, scale)) {
             return Optional.empty();
         }
         List<Double> steps =
@@ -77,7 +102,7 @@ record QuotaForecast(
         double step = MemberFigures.median(steps);
         boolean steady =
                 Collections.min(steps) >= step / 10
-                        && !repeatsEarlierRise(start, parts.getLast().getMin());
+                        && !repeatsEarlierRise(start(scale), parts.getLast().getMin());
         boolean continues = warned && steps.getLast() >= 0;
         if (step <= 0 || !(steady || continues)) {
             return Optional.empty();

@@ -2,6 +2,7 @@ package dev.quorate.app.notify;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Incident;
@@ -52,8 +53,12 @@ public record Alert(
         }
         var summary = Text.printable(cluster + ": " + incident.summary());
         var annotations = new TreeMap<>(Map.of("summary", Text.shortened(summary, SUMMARY_MAX)));
+        Optional<Remedy> remedy = incident.next();
+        if (!condition.equals(incident.first()) && incident.faults().contains(condition)) {
+            remedy = condition.remedy().or(incident::next);
+        }
         Stream.of(
-                        incident.next().map(next -> "Run: " + next.text()),
+                        remedy.map(next -> "Run: " + next.text()),
                         incident.impact().map("Impact: "::concat),
                         incident.coverage().map("Backups: "::concat))
                 .flatMap(Optional::stream)

@@ -42,10 +42,11 @@ final class IncidentTracker {
 
     /// Returns the alerts to send.
     List<Alert> update(ClusterCheck check) {
-        List<Condition> active =
-                check.incidents().stream().flatMap(each -> each.conditions().stream()).toList();
+
         open.replaceAll(each ->
-                each.cluster().equals(check.cluster()) ? each.checked(active, check.now()) : each);
+                each.cluster().equals(check.cluster())
+                        ? each.checked(check.incidents(), check.now())
+                        : each);
         var changes = new ArrayList<>(end(each -> each.findings().isEmpty(), check.now()));
         for (Incident incident : check.incidents()) {
             changes.addAll(follow(incident, check));
@@ -98,7 +99,7 @@ final class IncidentTracker {
             if (news || after.hasSent(alert)) {
                 after = after.with(alert);
             }
-            after = after.with(condition, incident.root());
+            after = after.with(condition, OpenIncident.rootOf(incident));
         }
         if (after.alerts().isEmpty()) {
             return List.of();
@@ -138,7 +139,8 @@ final class IncidentTracker {
     }
 
     private static String nameOf(Incident incident) {
-        return incident.root() == Reason.MEMBER_UNHEALTHY ? "Members" : incident.root().text();
+        Reason root = OpenIncident.rootOf(incident);
+        return root == Reason.MEMBER_UNHEALTHY ? "Members" : root.text();
     }
 
     private static boolean canWait(Condition condition, ClusterCheck check) {

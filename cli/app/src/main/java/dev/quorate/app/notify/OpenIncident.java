@@ -21,9 +21,13 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
     /// A condition that returns within this time has never ended, as when a member keeps crashing.
     static final Duration QUIET_TIME = Duration.ofSeconds(30);
 
+    /// A consequence that outlasts its cause by this time is an incident of its own.
+    private static final Duration RECOVERY_TIME = Duration.ofMinutes(5);
+
     /// A condition of the incident. The reasons are text, because a release may rename them.
     ///
     /// @param root the reason that explained it when it began
+    /// @param endedAt when the condition or its cause has ended
     record Finding(
             String reason,
             String subject,
@@ -41,11 +45,11 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
             return new Finding(reason, subject, root, severity, Optional.of(endedAt.orElse(now)));
         }
 
-        boolean overAt(Instant now) {
+        boolean overAt(Instant now, boolean lingers) {
+            Duration limit = lingers ? RECOVERY_TIME : QUIET_TIME;
             return endedAt.isPresent()
                     && (severity == Severity.INFO
-                            || Duration.between(endedAt.get(), now).abs().compareTo(QUIET_TIME)
-                                    >= 0);
+                            || Duration.between(endedAt.get(), now).abs().compareTo(limit) >= 0);
         }
     }
 
@@ -68,13 +72,46 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
     }
 
     /// Forgets the findings that have been absent for the quiet time.
-    OpenIncident checked(List<Condition> active, Instant now) {
+    OpenIncident checked(List<Incident> incidents, Instant now) {
+        var own = new ArrayList<Condition>();
+        var lingering = new ArrayList<Condition>();
+        for (Incident incident : incidents) {
+            for (Condition condition : incident.conditions()) {
+                if (hasRootOf(incident) || beganWith(condition)) {
+                    own.add(condition);
+                } else {
+                    lingering.add(condition);
+                }
+            }
+        }
         return new OpenIncident(
                 alerts,
                 findings.stream()
-                        .map(each -> each.checked(active, now))
-                        .filter(each -> !each.overAt(now))
+                        .map(each -> each.checked(own, now))
+                        .filter(each -> !each.overAt(now, lingering.stream().anyMatch(each::is)))
                         .toList());
+    }
+
+    private boolean beganWith(Condition condition) {
+        Alert first = alerts.getFirst();
+        return first.label("condition").equals(condition.reason().text())
+                && first.label("subject").equals(condition.subject());
+    }
+
+    /// Returns the same root for all stages of an incident. A cluster may lack a member for months,
+    /// so that is not part of each later outage.
+    static Reason rootOf(Incident incident) {
+        if (incident.conditions().stream()
+                .allMatch(each ->
+                        each.reason() == Reason.MEMBERS_MISSING
+                                || each.reason() == Reason.JOIN_BLOCKED)) {
+            return Reason.MEMBERS_MISSING;
+        }
+        return switch (incident.root()) {
+            case DISK_FULL -> Reason.DISK_LOW;
+            case CERTIFICATE_INVALID -> Reason.CERTIFICATE_EXPIRING;
+            default -> incident.root();
+        };
     }
 
     boolean quiet() {
@@ -90,12 +127,13 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
     }
 
     boolean hasRootOf(Incident incident) {
-        return findings.stream().anyMatch(each -> each.root().equals(incident.root().text()));
+        return findings.stream().anyMatch(each -> each.root().equals(rootOf(incident).text()));
     }
 
     /// Returns whether a condition is a known one, or its next stage.
     boolean leadsTo(Condition condition) {
         return has(condition)
+                || (condition.reason() == Reason.MEMBERS_MISSING && has(Reason.MEMBER_UNHEALTHY))
                 || (condition.type() == Condition.Type.PERFORMANCE
                         && (has(Reason.ELECTIONS_FREQUENT) || has(Reason.PROPOSALS_FAILING)))
                 || (condition.reason() == Reason.DISK_FULL && has(Reason.DISK_LOW))
@@ -124,7 +162,8 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
         if (condition.subject().isEmpty()) {
             return condition.severity() == Severity.CRITICAL;
         }
-        return findings.stream().noneMatch(each -> each.subject().equals(condition.subject()));
+        return condition.reason() == Reason.MEMBER_UNHEALTHY
+                || findings.stream().noneMatch(each -> each.subject().equals(condition.subject()));
     }
 
     OpenIncident with(Condition condition, Reason root) {

@@ -32,6 +32,8 @@ public record PlannedWork(StoredClusterState state, Instant now) {
 
     private static final Duration STEP_TIME_MAX = Duration.ofMinutes(10);
 
+    private static final Duration RESTORE_TIME_MAX = Duration.ofMinutes(30);
+
     /// The time that operators have to give a new CA to the clients.
     private static final Duration CA_DISTRIBUTION = Duration.ofDays(1);
 
@@ -81,7 +83,7 @@ public record PlannedWork(StoredClusterState state, Instant now) {
                 && within(CA_DISTRIBUTION, condition.since().orElse(now));
     }
 
-    /// A restore stops all members, and ends with a backup. An operator is watching its command.
+    /// A restore stops all members, and ends with a backup.
     private boolean restoreExplains(Condition condition) throws IOException {
         boolean expected =
                 switch (condition.reason()) {
@@ -100,7 +102,7 @@ public record PlannedWork(StoredClusterState state, Instant now) {
         }
         Optional<LockManager.Holder> command =
                 state.locks().holder(Role.OPERATION).filter(holder -> !holder.yields());
-        if (command.isEmpty()) {
+        if (command.isEmpty() || !within(RESTORE_TIME_MAX, command.get().since())) {
             return false;
         }
         ClusterRecord record = state.record();

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongUnaryOperator;
@@ -70,5 +71,24 @@ class QuotaForecastTest {
         assertThat(forecast(DAY, true, fourDaysLeft).map(Growth::urgent)).contains(true);
         assertThat(forecast(DAY, true, i -> i < DAY ? fourDaysLeft.applyAsLong(i) : 1000))
                 .isEmpty();
+    }
+
+    @Test
+    void takeoverKeepsAWarningUntilSpaceIsFreed() {
+        Growth earlier = forecast(360, false, i -> 1 + 200 * i).orElseThrow();
+        Instant now = MinuteFile.startOf(362);
+        List<Minute> freed =
+                List.of(
+                        Minute.observed(361, true, QUOTA, 72_000),
+                        Minute.observed(362, true, QUOTA, 9000));
+
+        assertThat(
+                        new QuotaForecast(List.of(), QUOTA, Optional.empty(), true, now)
+                                .cannotRefute(earlier))
+                .isTrue();
+        assertThat(
+                        new QuotaForecast(freed, QUOTA, Optional.empty(), true, now)
+                                .cannotRefute(earlier))
+                .isFalse();
     }
 }

@@ -2,6 +2,7 @@ package dev.quorate.app.notify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Incident;
@@ -123,7 +124,10 @@ class IncidentTrackerTest {
 
         assertThat(sent())
                 .containsExactly(
-                        "firing DiskLow a", "firing DiskFull a", "resolved DiskFull a, DiskLow a");
+                        "firing DiskLow a",
+                        "firing DiskFull a",
+                        "firing MemberUnhealthy a",
+                        "resolved MemberUnhealthy a, DiskFull a, DiskLow a");
     }
 
     @Test
@@ -153,6 +157,46 @@ class IncidentTrackerTest {
         lasts(60, down("a"), down("b"), LAST);
 
         assertThat(sent()).containsExactly("firing MemberUnhealthy b", "firing MemberUnhealthy a");
+    }
+
+    @Test
+    void consequenceThatStaysBecomesAnIncidentOfItsOwn() {
+        lasts(60, LOST, RPO);
+        lasts(300, RPO);
+
+        assertThat(sent())
+                .containsExactly("firing QuorumLost", "resolved QuorumLost", "firing RpoMissed");
+    }
+
+    @Test
+    void missingMemberIsPartOfAReplacementButNotOfALaterOutage() {
+        Condition missing = Condition.of(Reason.MEMBERS_MISSING, "2 voters");
+
+        lasts(60, down("a"));
+        lasts(60, missing);
+        lasts(30);
+        lasts(60, missing);
+        lasts(60, LOST, missing);
+        lasts(30, missing);
+
+        assertThat(sent())
+                .containsExactly(
+                        "firing MemberUnhealthy a",
+                        "resolved MemberUnhealthy a",
+                        "firing MembersMissing",
+                        "firing QuorumLost",
+                        "resolved QuorumLost");
+    }
+
+    @Test
+    void alertOfASecondMemberHasItsOwnRemedy() {
+        Condition first = down("a").withRemedy(Remedy.check("fix a"));
+
+        lasts(60, first);
+        lasts(60, first, down("b").withRemedy(Remedy.check("fix b")));
+
+        assertThat(new Outbox(state, channel).notifications().getLast().getFirst().annotations())
+                .containsEntry("description", "Run: fix b");
     }
 
     private static Condition down(String member) {

@@ -162,15 +162,31 @@ public final class StatusRules {
                 .or(() -> first.map(LineageId::text));
     }
 
-    /// Returns the remedy of the worst incident that has one. Warnings wait until the cluster is
-    /// healthy.
     private static Optional<Remedy> next(List<Incident> incidents, Health health) {
-        return incidents.stream()
-                .filter(incident ->
-                        health == Health.HEALTHY
-                                ? incident.first().needsAttention()
-                                : incident.first().affectsHealth())
-                .flatMap(incident -> incident.next().stream())
-                .findFirst();
+        List<Incident> candidates =
+                incidents.stream()
+                        .filter(incident ->
+                                health == Health.HEALTHY
+                                        ? incident.first().needsAttention()
+                                        : incident.first().affectsHealth())
+                        .filter(incident -> incident.next().isPresent())
+                        .toList();
+        boolean membersNeedWork =
+                candidates.stream()
+                        .anyMatch(incident ->
+                                incident.root() == Reason.MEMBER_UNHEALTHY
+                                        || incident.root() == Reason.LIFECYCLE_INCOMPLETE);
+        return candidates.stream()
+                .filter(incident -> !membersNeedWork || !canWaitForMembers(incident.root()))
+                .findFirst()
+                .flatMap(Incident::next);
+    }
+
+    /// These may stay for days, and no repair of a member depends on them.
+    private static boolean canWaitForMembers(Reason reason) {
+        return reason.type() == Condition.Type.PROTECTION
+                || reason == Reason.JOB_FAILING
+                || reason == Reason.ARCHIVE_MISMATCH
+                || reason == Reason.SPLIT_BRAIN;
     }
 }
