@@ -162,6 +162,8 @@ public final class StatusRules {
                 .or(() -> first.map(LineageId::text));
     }
 
+    /// Returns the remedy of the worst incident that has one. Warnings wait until the cluster is
+    /// healthy.
     private static Optional<Remedy> next(List<Incident> incidents, Health health) {
         List<Incident> candidates =
                 incidents.stream()
@@ -184,9 +186,10 @@ public final class StatusRules {
 
     /// These may stay for days, and no repair of a member depends on them.
     private static boolean canWaitForMembers(Reason reason) {
-        return reason.type() == Condition.Type.PROTECTION
-                || reason == Reason.JOB_FAILING
-                || reason == Reason.ARCHIVE_MISMATCH
-                || reason == Reason.SPLIT_BRAIN;
+        return switch (reason) {
+            case JOB_FAILING, ARCHIVE_MISMATCH, SPLIT_BRAIN -> true;
+            case UNKNOWN_SUCCESSOR -> false;
+            default -> reason.type() == Condition.Type.PROTECTION;
+        };
     }
 }
