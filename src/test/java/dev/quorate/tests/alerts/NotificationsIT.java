@@ -271,6 +271,10 @@ class NotificationsIT {
         }
         awaitHeartbeat();
         assertThat(receiver.calls("/hook")).isEmpty();
+        Path past = cluster.directory().resolve("records/past-conditions.jsonl");
+        assertThat(Files.exists(past) ? Files.readString(past) : "")
+                .as("the dashboard's incidents")
+                .doesNotContain("MemberUnhealthy");
 
         pause();
         cluster.process("local-1").kill();

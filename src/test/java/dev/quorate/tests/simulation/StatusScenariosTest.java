@@ -16,6 +16,8 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.Directories;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import tools.jackson.databind.JsonNode;
 
@@ -25,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests that HEALTHY means healthy and protected, with no objective in the spec.
 class StatusScenariosTest {
@@ -412,6 +415,40 @@ class StatusScenariosTest {
             assertThat(story.run("cluster status").expect(4).err())
                     .contains("dr runbook")
                     .doesNotContain("quorate member");
+        });
+    }
+
+    @Test
+    void silentMajorityIsInspectedAndNotStarted() throws IOException {
+        Story.play(story -> {
+            for (int host : List.of(2, 3)) {
+                var _ = story.deployment.site.cutFromPeers(host);
+                var _ = story.deployment.site.cutFromManager(host);
+            }
+            story.deployment.pass(5);
+
+            assertThat(story.run("cluster status").expect(4).err())
+                    .contains("Next: quorate member logs prod-2")
+                    .doesNotContain("cluster apply");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " --with h4"})
+    void replacementRemovesAMemberThatIsLostMeanwhileBeforeTheHealthyOne(String host)
+            throws IOException {
+        Story.play(story -> {
+            var wiped = new AtomicBoolean();
+            story.deployment.site.every(
+                    Duration.ofMillis(10),
+                    () -> {
+                        if (story.deployment.hasData(4) && !wiped.getAndSet(true)) {
+                            story.deployment.wipe(3, false);
+                        }
+                    });
+
+            assertThat(story.run("member replace prod-2" + host).expect(0).err())
+                    .containsSubsequence("Removed prod-3", "Promoted prod-5", "Removed prod-2");
         });
     }
 

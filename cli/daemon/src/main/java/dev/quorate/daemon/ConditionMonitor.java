@@ -2,6 +2,7 @@ package dev.quorate.daemon;
 
 import dev.quorate.OperatorException;
 import dev.quorate.app.activity.ConditionPeriod;
+import dev.quorate.app.notify.PlannedWork;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -27,6 +28,9 @@ final class ConditionMonitor {
     private List<Condition> stored;
     private List<Condition> previous = List.of();
 
+    /// The active conditions that maintenance explained when they began.
+    private final List<Condition> planned = new ArrayList<>();
+
     /// The beginning or the end of a condition.
     record Transition(String cluster, Condition condition, boolean ended) {}
 
@@ -47,12 +51,28 @@ final class ConditionMonitor {
                 ActiveConditions.write(state, active);
                 List<Condition> before = stored;
                 stored = active;
-                ConditionPeriod.recordEnded(state, before, active, now);
+                recordIncidents(before, now);
             }
         } catch (IOException | OperatorException failed) {
             LOG.debug("cannot store the conditions of {}", state.name(), failed);
         }
         return active;
+    }
+
+    /// A condition that maintenance has explained from its beginning to its end was no incident.
+    private void recordIncidents(List<Condition> before, Instant now) throws IOException {
+        var work = new PlannedWork(state, now);
+        List<Condition> ended =
+                before.stream()
+                        .filter(each -> find(each, active).isEmpty())
+                        .filter(each -> find(each, planned).isEmpty() || !work.explains(each))
+                        .toList();
+        planned.removeIf(each -> find(each, active).isEmpty());
+        active.stream()
+                .filter(each -> find(each, before).isEmpty())
+                .filter(work::explains)
+                .forEach(planned::add);
+        ConditionPeriod.recordEnded(state, ended, now);
     }
 
     synchronized List<Condition> active() {

@@ -219,6 +219,7 @@ class ClusterStatusCommandTest {
                         "revision",
                         "confirmed",
                         "members",
+                        "performance",
                         "backup",
                         "protection",
                         "certs",

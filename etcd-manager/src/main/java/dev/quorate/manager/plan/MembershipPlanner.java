@@ -109,7 +109,24 @@ record MembershipPlanner(PlanContext context) {
         if (seen.isEmpty()) {
             return replaceLost().or(() -> grow(onto));
         }
-        return Optional.of(replacing(seen.get(), onto, "the member is being replaced"));
+        // If another voter has lost its data meanwhile, the new voter takes that place, and the
+        // healthy target stays for now.
+        if (seen.get().healthy() && context.view().voters().size() > context.managed().members()) {
+            Optional<Decision> lost = replaceLost();
+            if (lost.isPresent()) {
+                return lost;
+            }
+        }
+        return Optional.of(
+                replacing(
+                        seen.get(),
+                        onto.filter(host -> !hasNewMember(host)),
+                        "the member is being replaced"));
+    }
+
+    private boolean hasNewMember(String host) {
+        return context.operation().joins().containsKey(host)
+                && context.view().host(host).flatMap(context::memberAt).isPresent();
     }
 
     Decision replacing(MemberView target, Optional<String> onto, String reason) {

@@ -25,13 +25,11 @@ public record ConditionPeriod(
         Optional<Instant> to) {
     /// Logs the conditions that have ended between two checks. It does not wait for an unavailable
     /// state.
-    public static void recordEnded(
-            StoredClusterState state, List<Condition> before, List<Condition> after, Instant now)
+    public static void recordEnded(StoredClusterState state, List<Condition> ended, Instant now)
             throws IOException {
-        for (Condition condition : before) {
-            if (condition.needsAttention()
-                    && after.stream().noneMatch(condition::isSameFinding)
-                    && state.store().problem().isEmpty()) {
+        for (Condition condition : ended) {
+            if (condition.needsAttention() && state.store().problem().isEmpty()) {
+
                 log(state).append(of(condition, now, Optional.of(now)));
             }
         }

@@ -90,7 +90,7 @@ public record HistoryItem(
                 Optional.empty(),
                 "",
                 Remedy.NONE,
-                operation.result(),
+                result(operation),
                 operation.stepsDone(),
                 entries);
     }
@@ -116,5 +116,15 @@ public record HistoryItem(
                 result,
                 0,
                 List.of());
+    }
+
+    private static String result(Operation operation) {
+        if (operation.succeeded()
+                && !operation.endedBy().isEmpty()
+                && !operation.user().startsWith(operation.endedBy())) {
+            return "interrupted, finished by %s: %s"
+                    .formatted(operation.endedBy(), operation.result());
+        }
+        return operation.result();
     }
 }

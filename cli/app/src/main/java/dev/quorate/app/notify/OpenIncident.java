@@ -79,7 +79,7 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
             for (Condition condition : incident.conditions()) {
                 if (hasRootOf(incident) || beganWith(condition)) {
                     own.add(condition);
-                } else {
+                } else if (incident.faults().stream().allMatch(this::has)) {
                     lingering.add(condition);
                 }
             }

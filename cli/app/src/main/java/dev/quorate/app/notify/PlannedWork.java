@@ -49,6 +49,9 @@ public record PlannedWork(StoredClusterState state, Instant now) {
 
     /// Returns whether a condition is expected. If the state is unreadable, none is.
     public boolean explains(Condition condition) {
+        if (state.store().problem().isPresent()) {
+            return false;
+        }
         try {
             return inMaintenance(condition)
                     || awaitsClients(condition)

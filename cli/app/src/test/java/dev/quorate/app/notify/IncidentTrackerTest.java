@@ -199,6 +199,16 @@ class IncidentTrackerTest {
                 .containsEntry("description", "Run: fix b");
     }
 
+    @Test
+    void consequenceWithANewCauseDoesNotDelayTheResolution() {
+        lasts(60, LOST, ARCHIVE);
+        lasts(30, STORE, ARCHIVE);
+
+        assertThat(sent())
+                .containsExactly(
+                        "firing QuorumLost", "firing StoreUnreachable", "resolved QuorumLost");
+    }
+
     private static Condition down(String member) {
         return Condition.of(Reason.MEMBER_UNHEALTHY, member, member + " is down");
     }

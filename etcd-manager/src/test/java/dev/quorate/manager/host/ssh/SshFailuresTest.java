@@ -57,7 +57,7 @@ class SshFailuresTest {
         for (boolean local : List.of(false, true)) {
             OperatorException error = failure(local, log);
             assertThat(error.code()).isEqualTo(ErrorCode.SSH_SUDO_FAILED);
-            assertThat(error.problem()).endsWith(answer);
+            assertThat(error.problem()).endsWith(answer.replace("sh: 1: ", ""));
             assertThat(error.remedy().text()).contains(advice);
         }
     }

@@ -152,7 +152,7 @@ public record Incident(
 
     private static boolean needsStore(Condition condition) {
         return switch (condition.reason()) {
-            case ESCROW_OUTDATED, SPOOL_FULL -> true;
+            case ESCROW_OUTDATED, SPOOL_FULL, NO_RESTORE_POINT -> true;
             case SECONDARY_FAILING -> condition.subject().equals("copy");
             default -> false;
         };

@@ -174,7 +174,10 @@ final class MemberRemedies {
         var server =
                 view.host(member.host()).filter(host -> !host.spec().local() && !host.reachable());
         if (server.isEmpty()) {
-            return Subcommand.MEMBER_LOGS.on(cluster).with(member.label());
+            return Subcommand.MEMBER_LOGS
+                    .on(cluster)
+                    .with(member.label())
+                    .comment("if the log has stopped, etcd is frozen or its disk hangs");
         }
         var check = Subcommand.DOCTOR.on(cluster).comment("checks SSH and the network");
         // If no server is reachable, the cause is probably on this machine.
@@ -206,6 +209,15 @@ final class MemberRemedies {
         // `cluster apply` can do nothing about a server that it cannot reach.
         if (view.hosts().stream().noneMatch(host -> host.spec().local() || host.reachable())) {
             return Subcommand.DOCTOR.on(cluster);
+        }
+        Optional<MemberStatus> silent =
+                members.stream()
+                        .filter(member -> member.state() == MemberStatus.State.UNREACHABLE)
+                        .findFirst();
+        boolean nothingToStart =
+                members.stream().allMatch(member -> member.responded() || member.late());
+        if (!quorum.held() && nothingToStart && silent.isPresent()) {
+            return inspectCommand(cluster, view, silent.get());
         }
         return members.stream()
                 .filter(member -> quorum.held() && member.needsReplacement())

@@ -149,7 +149,9 @@ final class RedundancyRules {
         return switch (member.state()) {
             case HEALTHY -> false;
             // A member that only lacks the others has no fault of its own.
-            case LEADERLESS, SLOW -> availability != Availability.QUORUM_LOST;
+            case LEADERLESS, SLOW ->
+                    availability != Availability.QUORUM_LOST
+                            && !MemberStatus.quorumMayBeHidden(facts.view());
             // An owner may keep learners, and members that this machine cannot reach.
             case LEARNING, UNKNOWN -> facts.can(Capability.PROVISION);
             case PARTITIONED,

@@ -105,7 +105,7 @@ public final class StoreRules {
         return Optional.of(
                 Condition.of(
                                 Reason.BACKUPS_MISSING,
-                                "backups were deleted or overwritten outside Quorate after %s: %s"
+                                "backups were deleted or overwritten outside Quorate after %s, including %s"
                                         .formatted(Text.time(last.intactAt()), loss.get()))
                         .withRemedy(remedy(facts.spec(), last)));
     }
