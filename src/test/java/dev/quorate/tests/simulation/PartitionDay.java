@@ -39,7 +39,7 @@ final class PartitionDay {
 
     private static final int ATTEMPTS_MAX = 4;
     private static final Pattern LIST_KEYS =
-            Pattern.compile("quorate (restore keys .*?) +# lists the keys");
+            Pattern.compile("quorate (restore keys .*?)\\s+# lists the keys");
     private static final Pattern KEY = Pattern.compile("key/\\d+");
 
     private final Deployment deployment;
