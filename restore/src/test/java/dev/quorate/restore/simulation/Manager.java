@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Runs the manager's backup, archive, verify, prune and restore actions, each as a new process.
 final class Manager {
@@ -37,6 +38,7 @@ final class Manager {
     private static final ArchiveSettings ARCHIVE = often(ArchiveSettings.DEFAULT);
 
     private static final int PUBLISHED_MAX = 1_000;
+    private static final int BASES_MAX = 20;
     private static final String VERSION = "simulated";
     private static final StoreAddress STORE =
             StoreAddress.parse("s3://model", StoreAddress.Options.NONE);
@@ -129,6 +131,7 @@ final class Manager {
         var turns = new Turns();
         var etcd = new ModelEtcd(site.machine(), turns::next);
         program.onTrouble(turns::stop);
+        var bases = new AtomicInteger();
         var archiver =
                 new SteppedArchiver(
                         new ArchiverSetup(
@@ -141,12 +144,18 @@ final class Manager {
                                         cluster.spec().hosts().stream()
                                                 .map(Observer::endpoint)
                                                 .toList(),
-                                (_, findings) ->
-                                        Base.of(
-                                                capture(site, store)
-                                                        .forArchiver(findings)
-                                                        .run(program, STORE)
-                                                        .manifest()),
+                                (_, findings) -> {
+                                    if (bases.incrementAndGet() > BASES_MAX) {
+                                        throw new Violation(
+                                                "liveness",
+                                                "the archiver keeps starting new chains");
+                                    }
+                                    return Base.of(
+                                            capture(site, store)
+                                                    .forArchiver(findings)
+                                                    .run(program, STORE)
+                                                    .manifest());
+                                },
                                 BackupRepository.open(store, site.name()),
                                 ChangeLog.open(store, site.name(), site.key().verifyingKey()),
                                 STORE.identity(),
