@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
@@ -162,6 +163,33 @@ class ManagerScenariosTest {
             story.run("cluster take-over" + ManagerDay.GO_BACK).expect(0);
             story.run("backup release " + id).expect(0);
             story.expect("HEALTHY");
+        });
+    }
+
+    @Test
+    void stateFromBeforeAKeyRotationDoesNotRecoverOldDataAfterAllHostsAreLost() throws IOException {
+        Story.play(story -> {
+            Path copy = story.deployment.root.resolve("copy");
+            story.deployment.manager.copyState(copy);
+            new ManagerDay(story).change(ManagerDay.Change.ROTATE_KEY);
+            story.deployment.pass(5);
+            Set<String> backedUp = Set.copyOf(story.keys());
+            story.backUp();
+            story.deployment.manager.rollBackState(copy);
+            // A spare would still have its record of the newer settings.
+            Deployment.HOSTS.forEach(story.deployment::lose);
+
+            assertThat(story.run("dr recover-quorum").expect(6).err())
+                    .containsIgnoringWhitespaces("with a new signing key")
+                    .contains("dr recover-manager");
+            assertThat(story.run("dr recover-quorum --from backup --dry-run").expect(0).err())
+                    .containsIgnoringWhitespaces("newer backups may have them")
+                    .doesNotContain("not backed up");
+            assertThat(story.deployment.serving()).isEmpty();
+
+            story.run(story.day.recoverManager()).expect(0);
+            story.run("dr recover-quorum").expect(0);
+            assertThat(story.keys()).containsAll(backedUp);
         });
     }
 

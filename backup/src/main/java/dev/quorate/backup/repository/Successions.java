@@ -60,7 +60,7 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
         /// Returns the remedy for a forged record.
         public Remedy undo() {
             return Remedy.check(
-                    "if the cluster was not adopted on another machine, delete %s from the store, and check who can write there"
+                    "if nobody has rotated the key or adopted the cluster elsewhere, delete %s from the store, and check who can write there"
                             .formatted(record));
         }
     }

@@ -23,6 +23,7 @@ import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles.Version;
 import dev.quorate.backup.repository.StoreClaims;
+import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.backup.verify.HighWatermark;
@@ -336,5 +337,11 @@ public record BackupScope(
     public void close() {
         store.close();
         cluster.ifPresent(Cluster::close);
+    }
+
+    /// Returns the claim that an untrusted key has replaced the trusted one. The newest trusted
+    /// backup may then not be the newest.
+    public Optional<Successions.Replacement> replacedKey() throws IOException {
+        return repository.successions().replacement(requireTrust());
     }
 }

@@ -7,14 +7,17 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
+import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.RecoverySource.Point;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.replace.DataReport;
@@ -96,7 +99,13 @@ record RecoverySourceSelector(
             RecoverySource source = selected.get();
             long revision = source.revision().orElseThrow();
             var losses = new ArrayList<>(source.losses());
-            if (!(source.point().orElseThrow().target() instanceof RestoreTarget.File)) {
+            boolean fromBackups =
+                    !(source.point().orElseThrow().target() instanceof RestoreTarget.File);
+            if (fromBackups && source.problem().isPresent()) {
+                losses.add(
+                        "Writes after revision %d are not restored, although newer backups may have them."
+                                .formatted(revision));
+            } else if (fromBackups) {
                 losses.add(
                         "Writes after revision %d were not backed up and are lost."
                                 .formatted(revision));
@@ -106,6 +115,17 @@ record RecoverySourceSelector(
                                 .formatted(source.name()));
             }
             return losses;
+        }
+    }
+
+    /// The backups that the trusted key covers.
+    ///
+    /// @param replaced present if another key claims to have continued them
+    private record Stored(RecoverySource source, Optional<Replacement> replaced) {
+        static Stored unreadable(String location, OperatorException failed) {
+            return new Stored(
+                    RecoverySource.unusable(RecoverySource.BACKUP, location, failed.problem()),
+                    Optional.empty());
         }
     }
 
@@ -127,14 +147,11 @@ record RecoverySourceSelector(
                 survivors.fetch(copy, bytes);
             }
             var members = survivors.lineage(state.incarnation());
-            var backups =
+            Stored stored =
                     attempt(
-                            () -> backups(members),
-                            failed ->
-                                    RecoverySource.unusable(
-                                            RecoverySource.BACKUP,
-                                            address.toString(),
-                                            failed.problem()));
+                            () -> readStore(members),
+                            failed -> Stored.unreadable(address.toString(), failed));
+            RecoverySource backups = stored.source();
             var usual =
                     members.or(() -> backups.point().map(Point::lineage))
                             .orElse(LineageId.of(0, state.incarnation()));
@@ -144,11 +161,29 @@ record RecoverySourceSelector(
                                     state.incarnation(), usual, backups.revision().orElse(0L)));
             sources.add(backups);
             var selected = SourceChoice.select(sources, from);
+            boolean losesNothing = selected.isPresent() && survivors.majority();
+            if (stored.replaced().isPresent() && from.isEmpty() && !losesNothing) {
+                throw newerBackupsMayExist(stored.replaced().get());
+            }
             if (selected.isEmpty()) {
                 throw noSource(sources, from);
             }
             return new Choice(sources, selected, from, survivors.majority());
         }
+    }
+
+    /// After the loss of all hosts, nothing else shows that this state is from before a key
+    /// rotation. The record may also be forged, so `--from` passes this check.
+    private OperatorException newerBackupsMayExist(Replacement replaced) {
+        return ErrorCode.UNKNOWN_SUCCESSOR.error(
+                "cannot tell which source loses least: %s, which this state does not have"
+                        .formatted(replaced.text()),
+                ClaimConflict.recovery(cluster.handle().name())
+                        .or(
+                                Remedy.check(
+                                        "if there is no escrow, run the same command with --trust"
+                                                + " and the new key's fingerprint"))
+                        .or(replaced.undo()));
     }
 
     private OperatorException noSource(List<RecoverySource> sources, Optional<String> from) {
@@ -228,71 +263,79 @@ record RecoverySourceSelector(
         }
     }
 
+    private Stored readStore(Optional<LineageId> members) throws IOException, InterruptedException {
+        try (var scope = cluster.options().openBackups(repositories, cluster.handle().name());
+                var _ = cluster.progress().task("Reading the backup store")) {
+            RecoverySource source = backups(scope, members);
+            Optional<Replacement> replaced = scope.replacedKey();
+            if (replaced.isPresent() && source.problem().isEmpty()) {
+                source = source.withProblem("another key may have signed newer backups");
+            }
+            return new Stored(source, replaced);
+        }
+    }
+
     /// An external cluster keeps its incarnation when its owner rebuilds it, so one incarnation can
     /// have the lineages of several clusters.
     ///
     /// @param members the lineage of the members' data, if any was readable
-    private RecoverySource backups(Optional<LineageId> members)
+    private RecoverySource backups(BackupScope scope, Optional<LineageId> members)
             throws IOException, InterruptedException {
-        try (var scope = cluster.options().openBackups(repositories, cluster.handle().name());
-                var _ = cluster.progress().task("Reading the backup store")) {
 
-            var location = scope.address().toString();
-            var all = scope.allBranches();
-            var catalog = all.backups();
-            var history = scope.select(all, Optional.empty()).history();
-            var own =
-                    members.or(() ->
-                                    catalog.backups().reversed().stream()
-                                            .filter(backup ->
-                                                    state.backup()
-                                                            .map(backup.id().toString()::equals)
-                                                            .orElse(false))
-                                            .map(backup -> backup.lineage())
-                                            .findFirst())
-                            .or(() ->
-                                    catalog.backups().reversed().stream()
-                                            .map(backup -> backup.lineage())
-                                            .filter(lineage -> lineage.isOf(state.incarnation()))
-                                            .findFirst())
-                            .map(history::lastDescendant);
-            // A daemon may have taken a restored StatefulSet for a successor of the old data.
-            long restoredFrom =
-                    cluster.record()
-                            .inPlace()
-                            .filter(last -> last.previous().equals(state) && last.served() > 0)
-                            .map(InPlace::served)
-                            .orElse(Long.MAX_VALUE);
-            var end =
-                    history.window().newest().stream()
-                            .filter(range -> own.equals(Optional.of(range.lineage())))
-                            .filter(range -> range.last() < restoredFrom)
-                            .findFirst();
-            // The window leaves out a suspect backup, and a restore often follows a mass deletion.
-            var saved =
-                    catalog.backups().stream()
-                            .filter(backup ->
-                                    state.backup().equals(Optional.of(backup.id().toString())))
-                            .filter(backup ->
-                                    end.isEmpty()
-                                            || backup.manifest().revision() > end.get().last())
-                            .findFirst();
-            if (saved.isPresent()) {
-                var manifest = saved.get().manifest();
-                var point =
-                        new Point(
-                                new RestoreTarget.Snapshot(manifest.id().toString()),
-                                manifest.lineage());
-                return RecoverySource.usable(
-                        RecoverySource.BACKUP, location, manifest.revision(), point);
-            }
-            if (end.isEmpty()) {
-                return RecoverySource.unusable(
-                        RecoverySource.BACKUP, location, "no backup of this data exists");
-            }
-            long last = end.get().last();
-            var point = new Point(new RestoreTarget.Revision(last, own), end.get().lineage());
-            return RecoverySource.usable(RecoverySource.BACKUP, location, last, point);
+        var location = scope.address().toString();
+        var all = scope.allBranches();
+        var catalog = all.backups();
+        var history = scope.select(all, Optional.empty()).history();
+        var own =
+                members.or(() ->
+                                catalog.backups().reversed().stream()
+                                        .filter(backup ->
+                                                state.backup()
+                                                        .map(backup.id().toString()::equals)
+                                                        .orElse(false))
+                                        .map(backup -> backup.lineage())
+                                        .findFirst())
+                        .or(() ->
+                                catalog.backups().reversed().stream()
+                                        .map(backup -> backup.lineage())
+                                        .filter(lineage -> lineage.isOf(state.incarnation()))
+                                        .findFirst())
+                        .map(history::lastDescendant);
+        // A daemon may have taken a restored StatefulSet for a successor of the old data.
+        long restoredFrom =
+                cluster.record()
+                        .inPlace()
+                        .filter(last -> last.previous().equals(state) && last.served() > 0)
+                        .map(InPlace::served)
+                        .orElse(Long.MAX_VALUE);
+        var end =
+                history.window().newest().stream()
+                        .filter(range -> own.equals(Optional.of(range.lineage())))
+                        .filter(range -> range.last() < restoredFrom)
+                        .findFirst();
+        // The window leaves out a suspect backup, and a restore often follows a mass deletion.
+        var saved =
+                catalog.backups().stream()
+                        .filter(backup ->
+                                state.backup().equals(Optional.of(backup.id().toString())))
+                        .filter(backup ->
+                                end.isEmpty() || backup.manifest().revision() > end.get().last())
+                        .findFirst();
+        if (saved.isPresent()) {
+            var manifest = saved.get().manifest();
+            var point =
+                    new Point(
+                            new RestoreTarget.Snapshot(manifest.id().toString()),
+                            manifest.lineage());
+            return RecoverySource.usable(
+                    RecoverySource.BACKUP, location, manifest.revision(), point);
         }
+        if (end.isEmpty()) {
+            return RecoverySource.unusable(
+                    RecoverySource.BACKUP, location, "no backup of this data exists");
+        }
+        long last = end.get().last();
+        var point = new Point(new RestoreTarget.Revision(last, own), end.get().lineage());
+        return RecoverySource.usable(RecoverySource.BACKUP, location, last, point);
     }
 }

@@ -119,10 +119,9 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             throws IOException, InterruptedException {
         // Read before the backup store, because a running archiver advances it.
         var highest = scope.highWatermark();
-        var repository = scope.repository();
         var key = scope.requireTrust();
         var all = scope.allBranches();
-        var replaced = repository.successions().replacement(key).map(Replacement::text);
+        var replaced = scope.replacedKey().map(Replacement::text);
         replaced.ifPresent(text ->
                 progress.warning(
                         "%s; to use its newer backups, pass the fingerprint that it printed with --trust"
