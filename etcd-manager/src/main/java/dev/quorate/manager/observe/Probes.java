@@ -29,8 +29,22 @@ public record Probes(Etcd etcd, Duration retry) {
                 || first.status().filter(EndpointProbe.Status::learner).isPresent()) {
             return first;
         }
-        var second = etcd.probe(endpoint, retry);
-        return second.status().isEmpty() && first.status().isPresent() ? first : second;
+        EndpointProbe second = laterAnswer(first, etcd.probe(endpoint, retry));
+        if (retry.compareTo(deadline) > 0 && waitedForLeader(second)) {
+            // The status is from the start of the long wait. A member that was just cut off has
+            // forgotten its leader since then, and a slow one has not.
+            return laterAnswer(second, etcd.probe(endpoint, deadline));
+        }
+        return second;
+    }
+
+    private static EndpointProbe laterAnswer(EndpointProbe earlier, EndpointProbe later) {
+        return later.status().isEmpty() && earlier.status().isPresent() ? earlier : later;
+    }
+
+    private static boolean waitedForLeader(EndpointProbe probe) {
+        return !probe.linearizable()
+                && probe.status().flatMap(EndpointProbe.Status::leader).isPresent();
     }
 
     MemberList members(Endpoint endpoint, boolean barrier, Duration deadline)
