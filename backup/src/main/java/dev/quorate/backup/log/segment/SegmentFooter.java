@@ -186,7 +186,10 @@ public final class SegmentFooter {
             }
             verify(frame.array(), frame.position(), segment.signer());
             return segment;
-        } catch (BufferUnderflowException | IllegalArgumentException malformed) {
+        } catch (BufferUnderflowException tooShort) {
+            throw new SegmentException(
+                    Kind.CORRUPT, "the footer ends before its last field", tooShort);
+        } catch (IllegalArgumentException malformed) {
             throw new SegmentException(
                     Kind.CORRUPT, "malformed footer: " + malformed.getMessage(), malformed);
         }

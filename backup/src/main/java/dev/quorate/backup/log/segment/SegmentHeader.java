@@ -101,7 +101,10 @@ public record SegmentHeader(
                     ChainHash.of(before),
                     objectBytes,
                     encrypted);
-        } catch (BufferUnderflowException | IllegalArgumentException malformed) {
+        } catch (BufferUnderflowException tooShort) {
+            throw new SegmentException(
+                    Kind.CORRUPT, "the header ends before its last field", tooShort);
+        } catch (IllegalArgumentException malformed) {
             throw new SegmentException(
                     Kind.CORRUPT, "malformed header: " + malformed.getMessage(), malformed);
         }

@@ -1,12 +1,16 @@
 package dev.quorate.backup.log.segment;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,6 +41,21 @@ class SegmentCorruptionTest {
         for (var seed : seeds()) {
             SegmentFuzz.fuzzerTestOneInput(seed);
         }
+    }
+
+    /// The fuzzer repairs the digest at a fixed offset, which each new field in the footer moves.
+    @ParameterizedTest
+    @CsvSource({"plain, cannot decode the body", "sealed, the encrypted data is corrupt"})
+    void damageToTheBodyGetsPastTheChecksums(String name, String finding) throws IOException {
+        SegmentFuzz.writeSeeds(directory);
+        byte[] object = Files.readAllBytes(directory.resolve(name));
+        int footerBytes = ByteBuffer.wrap(object).getInt(object.length - 2 * Integer.BYTES);
+        object[object.length - footerBytes - 1] ^= 1;
+        var reached = new ArrayList<String>();
+
+        SegmentFuzz.run(object, reached::add);
+
+        assertThat(reached).anyMatch(message -> message.contains(finding));
     }
 
     @ParameterizedTest

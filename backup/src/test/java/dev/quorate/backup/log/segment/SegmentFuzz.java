@@ -49,6 +49,9 @@ public final class SegmentFuzz {
     private static final int ENCRYPTION_BYTES =
             Long.BYTES + ChainHash.BYTES + 1 + 1 + AgeTestKeys.RECIPIENT.length();
 
+    /// The size of the two keyspace digests and of the writer in the footer of a seed.
+    private static final int KEYSPACE_BYTES = 4 * Long.BYTES + Integer.BYTES + 1 + "ops1".length();
+
     private static final Path FILE;
     private static final AgeIdentities IDENTITIES;
 
@@ -177,6 +180,7 @@ public final class SegmentFuzz {
                         + 2L * Long.BYTES
                         + ChainHash.BYTES
                         + (sealed ? ENCRYPTION_BYTES : 0)
+                        + KEYSPACE_BYTES
                         + 1
                         + SIGNER_BYTES
                         + SIGNATURE_BYTES
@@ -204,7 +208,7 @@ public final class SegmentFuzz {
         int crcAt = bytes.length - SegmentFormat.FOOTER_END_BYTES;
         int signatureAt = crcAt - SIGNATURE_BYTES;
         int signerAt = signatureAt - SIGNER_BYTES;
-        int digestAt = signerAt - 1 - encryptionBytes - ChainHash.BYTES;
+        int digestAt = signerAt - 1 - KEYSPACE_BYTES - encryptionBytes - ChainHash.BYTES;
         object.order(ByteOrder.LITTLE_ENDIAN)
                 .putInt(at, SegmentFormat.FRAME_MAGIC)
                 .putInt(at + Integer.BYTES, bytes.length - at - HEAD_BYTES);
