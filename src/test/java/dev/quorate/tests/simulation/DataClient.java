@@ -72,7 +72,7 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
         if (deployment.authEnabled && !isRoot()) {
             throw new EtcdException(Kind.DENIED, "etcdserver: permission denied");
         }
-        return site.applied(host).orElseThrow();
+        return site.served(host);
     }
 
     private boolean isRoot() {

@@ -41,7 +41,7 @@ record Truth(
         if (serving.isEmpty()) {
             return new Truth(false, false, false, 0, false);
         }
-        MemberImage member = deployment.site.applied(serving.getFirst()).orElseThrow();
+        MemberImage member = deployment.site.served(serving.getFirst());
         long running = Site.HOSTS.stream().filter(deployment.site::runs).count();
         List<String> objects = objects(deployment, "%016x".formatted(member.clusterId()));
         long stored =

@@ -78,7 +78,9 @@ class HostTrustIT {
         assertThat(status.out().replaceAll("\\s+", " "))
                 .contains("the host key has changed", fingerprint(2))
                 .doesNotContain("neither");
-        assertThat(status.err()).contains("Next: " + remedy).doesNotContain("member replace");
+        assertThat(status.err())
+                .contains("Next: " + remedy.strip())
+                .doesNotContain("member replace");
         quorate.run("host", "trust", "-c", "prod", "--yes")
                 .expectRefusal(15, old, fingerprint(2), remedy);
         quorate.run("host", "trust", "-c", "prod", "--replace", "h1", "--yes")

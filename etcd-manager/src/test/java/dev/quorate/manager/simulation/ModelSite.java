@@ -145,6 +145,12 @@ public final class ModelSite implements AutoCloseable {
         return at(host).data().map(data -> image(data, data.committed()));
     }
 
+    /// Returns what a running member has applied, even if its files were unlinked.
+    public MemberImage served(int host) {
+        DataDir data = at(host).process().orElseThrow().data();
+        return image(data, data.committed());
+    }
+
     /// Returns what the whole log of a member leads to.
     ///
     /// @param quarantined the name of a quarantine directory to read instead
