@@ -1,6 +1,7 @@
 package dev.quorate.tests.performance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.manager.etcd.Endpoint;
@@ -13,6 +14,7 @@ import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -71,6 +73,26 @@ class MemberMetricsIT {
 
             cluster.restartWith();
             assertThat(etcd.metrics(endpoint, TIMEOUT).since(first)).isEmpty();
+        }
+    }
+
+    @Test
+    void countsAWriteThatFindsNoQuorumAsAFailedProposal() throws Exception {
+        try (var cluster = ExternalEtcd.start("3.5.35", directory, 2, Transport.PLAIN);
+                var etcd = new GrpcEtcd(cluster.credentials())) {
+            Endpoint survivor = cluster.endpoints().getFirst();
+            MemberMetrics before = etcd.metrics(survivor, TIMEOUT);
+            cluster.member(2).kill();
+
+            assertThatThrownBy(() -> cluster.etcdctl(cluster.member(1), "put", "key", "value"))
+                    .isInstanceOf(IllegalStateException.class);
+
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> {
+                        MemberMetrics page = etcd.metrics(survivor, TIMEOUT);
+                        MemberMetrics.Increase increase = page.since(before).orElseThrow();
+                        assertThat(increase.failedProposals().orElseThrow()).isPositive();
+                    });
         }
     }
 

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
+import tools.jackson.databind.JsonNode;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,8 +34,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
-/// Runs a daemon beside a throttled disk and a delayed link. Its clock moves a minute after each
-/// measurement.
+/// Runs a daemon beside a throttled disk, a delayed link and a changing leader. Its clock moves a
+/// minute after each measurement.
 class SlowEtcdIT {
     private static final Duration DEADLINE = Duration.ofMinutes(4);
 
@@ -98,6 +100,34 @@ class SlowEtcdIT {
 
             assertThat(status()).containsPattern("peer round trip \\S+ \\(prod-3\\)");
         }
+    }
+
+    @Test
+    void statusCountsTheElectionsThatQuorateDidNotCause() throws Exception {
+        startDaemon();
+        await("frequent elections")
+                .atMost(DEADLINE)
+                .pollInSameThread()
+                .until(() -> {
+                    moveLeaderWithEtcdctl();
+                    return nextMinute().slowdowns().stream()
+                            .anyMatch(each -> each.figure() == Slowdown.Figure.ELECTIONS);
+                });
+
+        assertThat(status()).containsPattern("\\b[4-9] elections in 15 minutes");
+    }
+
+    private void moveLeaderWithEtcdctl() throws IOException, InterruptedException {
+        JsonNode status = cluster.status();
+        Endpoint leader = ManagedCluster.endpoint(withRole(status, "leader"));
+        cluster.etcdctl(leader, "move-leader", withRole(status, "follower").path("id").asString());
+    }
+
+    private static JsonNode withRole(JsonNode status, String role) {
+        return ManagedCluster.members(status)
+                .filter(member -> member.path("role").asString().equals(role))
+                .findFirst()
+                .orElseThrow();
     }
 
     private StoredClusterState state() throws IOException {
