@@ -210,15 +210,16 @@ class SystemdRestoreIT extends SystemdScenario {
         start(Style.YAML, AdoptedRelease.VERSION);
         put(1, "good");
         run("backup now -c prod").expect(0);
+        // A start begins by renaming the drop-in that blocks the unit.
         SystemdEtcd.append(
                 node(3),
-                "/usr/local/bin/rm",
+                "/usr/local/bin/mv",
                 "#!/bin/sh\n"
                         + "case $2 in *.conf) echo power cut >&2; exit 1;; esac\n"
-                        + "exec /bin/rm \"$@\"");
-        node(3).succeed("chmod +x /usr/local/bin/rm");
+                        + "exec /bin/mv \"$@\"");
+        node(3).succeed("chmod +x /usr/local/bin/mv");
         run(LATEST).expectRefusal(15, "power cut");
-        node(3).succeed("/bin/rm /usr/local/bin/rm");
+        node(3).succeed("rm /usr/local/bin/mv");
         node(3).kill();
         put(1, "written after the start");
 
