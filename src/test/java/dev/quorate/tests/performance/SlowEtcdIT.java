@@ -8,6 +8,7 @@ import dev.quorate.app.activity.MinuteFile;
 import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.app.status.model.Slowdown;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
@@ -26,6 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +44,7 @@ class SlowEtcdIT {
     private static final Duration DEADLINE = Duration.ofMinutes(4);
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    private final int port = TestPorts.free();
     private ManagedCluster cluster;
     private AdjustableClock clock;
     private Duration ahead = Duration.ZERO;
@@ -71,6 +76,8 @@ class SlowEtcdIT {
         assertThat(status())
                 .contains("prod-2: disk sync p99 is")
                 .doesNotContain("prod-1: disk", "prod-3: disk");
+        awaitMetric("quorate_member_disk_sync_p99_seconds");
+        awaitMetric("quorate_member_disk_commit_p99_seconds");
     }
 
     /// etcd samples a round trip every 30 seconds, so the eight samples for a condition would take
@@ -99,6 +106,7 @@ class SlowEtcdIT {
                                             Optional.of(true)));
 
             assertThat(status()).containsPattern("peer round trip \\S+ \\(prod-3\\)");
+            awaitMetric("quorate_member_peer_round_trip_seconds");
         }
     }
 
@@ -115,6 +123,8 @@ class SlowEtcdIT {
                 });
 
         assertThat(status()).containsPattern("\\b[4-9] elections in 15 minutes");
+        awaitMetric("quorate_member_recent_elections");
+        awaitMetric("quorate_member_recent_failed_proposals");
     }
 
     private void moveLeaderWithEtcdctl() throws IOException, InterruptedException {
@@ -135,7 +145,7 @@ class SlowEtcdIT {
     }
 
     private void startDaemon() throws IOException {
-        quorate.start(clock, "daemon", "run", "--listen", "off");
+        quorate.start(clock, "daemon", "run", "--listen", "127.0.0.1:" + port);
         await("the first recorded minute")
                 .atMost(DEADLINE)
                 .until(() -> Files.exists(MinuteFile.of(state()).path()));
@@ -158,6 +168,19 @@ class SlowEtcdIT {
                                                 .measuredAt()
                                                 .isAfter(next.minusSeconds(1)))
                 .orElseThrow();
+    }
+
+    /// Waits until the daemon exports a value for prod-2.
+    private void awaitMetric(String name) {
+        URI page = URI.create("http://127.0.0.1:%d/metrics".formatted(port));
+        String series = name + "{cluster=\"prod\",member=\"prod-2\"} ";
+        await(name).atMost(DEADLINE).until(() -> read(page).contains(series));
+    }
+
+    private static String read(URI page) throws IOException {
+        try (InputStream body = page.toURL().openStream()) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 
     private String status() {

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -25,6 +26,26 @@ class ScheduledBackupsIT {
     private static final Path PAGE =
             Path.of(System.getProperty("quorate.root"), "docs/reference/metrics.md");
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `((?:quorate|process)_\\w+)` \\|");
+
+    /// These metrics need a failure, an S3 or secondary store, notification channels, a peer, or
+    /// hours of growth.
+    private static final Set<String> NOT_APPLICABLE =
+            Set.of(
+                    "quorate_member_alarm",
+                    "quorate_auto_repair_blocked",
+                    "quorate_notifications_queued",
+                    "quorate_secondary_lag_seconds",
+                    "quorate_clock_skew_seconds",
+                    "quorate_member_peer_round_trip_seconds",
+                    "quorate_cluster_quota_reached_timestamp_seconds");
+
+    /// These metrics appear once the daemon has measured a whole minute. `SlowEtcdIT` checks them.
+    private static final Set<String> MEASURED =
+            Set.of(
+                    "quorate_member_disk_sync_p99_seconds",
+                    "quorate_member_disk_commit_p99_seconds",
+                    "quorate_member_recent_elections",
+                    "quorate_member_recent_failed_proposals");
 
     @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
 
@@ -102,28 +123,23 @@ class ScheduledBackupsIT {
         assertThat(protection.path("lastDrill").path("seconds").asDouble()).isPositive();
     }
 
-    /// Asserts that the exported metrics are exactly the documented ones, except for those that
-    /// exist only during a failure, with an S3 or secondary store, or with notification channels.
+    /// Asserts that the exported metrics are exactly the documented ones that apply here.
     private static void expectDocumentedMetrics(int port) throws Exception {
         var documented =
                 ROW.matcher(Files.readString(PAGE))
                         .results()
                         .map(row -> row.group(1))
-                        .filter(name ->
-                                !Set.of(
-                                                "quorate_member_alarm",
-                                                "quorate_auto_repair_blocked",
-                                                "quorate_notifications_queued",
-                                                "quorate_secondary_lag_seconds",
-                                                "quorate_clock_skew_seconds")
-                                        .contains(name))
+                        .filter(name -> !NOT_APPLICABLE.contains(name) && !MEASURED.contains(name))
                         .collect(Collectors.toSet());
         assertThat(documented).hasSizeGreaterThan(50);
         // The daemon scans the backup store after the drill.
         Awaitility.await("exactly the documented metrics")
                 .atMost(Duration.ofSeconds(30))
-                .untilAsserted(
-                        () -> assertThat(ScheduledCluster.metrics(port)).isEqualTo(documented));
+                .untilAsserted(() -> {
+                    var exported = new HashSet<>(ScheduledCluster.metrics(port));
+                    exported.removeAll(MEASURED);
+                    assertThat(exported).containsExactlyInAnyOrderElementsOf(documented);
+                });
     }
 
     @Test
