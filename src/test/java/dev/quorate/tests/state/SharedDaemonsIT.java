@@ -520,8 +520,11 @@ class SharedDaemonsIT {
         state.etcd().etcdctl("snapshot", "save", backup.toString());
         first.succeed("certs", "rotate-ca", "start", "-c", "prod", "--yes");
         first.succeed("certs", "rotate-ca", "finish", "-c", "prod", "--confirm", "prod");
+        String currentCa = Files.readString(cluster.tls().caFile().orElseThrow());
         state.etcd().restore(backup, "--bump-revision=100000", "--mark-compacted");
-        assertThat(first.run("cluster", "status", "prod").words()).contains("TLS failed");
+        var status = first.run("cluster", "status", "prod");
+        assertThat(status.words()).contains("is outdated", "with other CAs");
+        assertThat(status.err()).contains("TLS failed");
 
         // The procedure of the guide.
         var repair = directory.resolve("repair");
@@ -533,8 +536,11 @@ class SharedDaemonsIT {
         }
         new InProcessCli(repair, InstantSource.system(), state.credentials())
                 .succeed("state", "migrate", "--to", state.url("quorate"), "--yes");
+        String takeOver = "cluster take-over -c prod --override newer-settings --reason restored";
+        first.succeed((takeOver + " --confirm prod").split(" "));
 
         assertThat(healthy(cluster)).isEqualTo(3);
+        assertThat(cluster.tls().caFile().orElseThrow()).hasContent(currentCa);
         second.succeed("member", "restart", "prod-1", "-c", "prod", "--yes");
     }
 
