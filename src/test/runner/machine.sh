@@ -110,7 +110,7 @@ remove_scratch() {
 # Prints the processes whose file $1 in /proc contains one of the other arguments. With those on its command line,
 # grep would find itself.
 processes_with() {
-    printf '%s\n' "${@:2}" | grep -lszF -f - /proc/[0-9]*/"$1" | cut -d/ -f3 || true
+    printf '%s\n' "${@:2}" | grep -lszF -f /dev/stdin /proc/[0-9]*/"$1" | cut -d/ -f3 || true
 }
 
 # Ends the processes of the run whose temporary directory is $1. SIGTERM lets the fixtures delete their test hosts.
