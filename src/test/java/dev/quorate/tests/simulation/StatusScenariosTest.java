@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.repository.BackupRepository;
@@ -13,6 +14,8 @@ import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.Directories;
 
 import org.junit.jupiter.api.Test;
@@ -25,8 +28,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests that HEALTHY means healthy and protected, with no objective in the spec.
@@ -132,6 +137,36 @@ class StatusScenariosTest {
 
             story.expect("UNKNOWN", "ManagerStarved");
         });
+    }
+
+    @Test
+    void healthyClusterHasTheRemedyForACrashLoopThatARunningDaemonReports() throws IOException {
+        Story.play(story -> {
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(5);
+            story.deployment.manager.daemon().orElseThrow().freeze(Duration.ofMinutes(5));
+
+            assertThat(nextAfterRefusal(story, "CRASH_LOOP")).isEqualTo("read its log");
+            assertThat(nextAfterRefusal(story, "QUORUM_LOST")).doesNotContain("read its log");
+            story.deployment.manager.killDaemon();
+            assertThat(nextAfterRefusal(story, "CRASH_LOOP")).doesNotContain("read its log");
+        });
+    }
+
+    private static String nextAfterRefusal(Story story, String reason)
+            throws IOException, InterruptedException {
+        ManagerState.open(story.deployment.home())
+                .cluster(Deployment.CLUSTER)
+                .orElseThrow()
+                .write(
+                        ReconcileStatus.of(
+                                ReconcileStatus.Kind.REFUSED,
+                                reason,
+                                "prod-2 needs an operator",
+                                Remedy.check("read its log"),
+                                Instant.EPOCH,
+                                Optional.empty()));
+        return RemedyJson.text(story.run("cluster status -o json").json().path("next"));
     }
 
     @Test

@@ -1,5 +1,8 @@
 package dev.quorate.app.status.model;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,5 +45,17 @@ public record RemediationStatus(
                         .map(pause -> new Paused(pause.reason(), pause.user(), pause.since())),
                 maintenance,
                 manager.decision().map(DaemonDecision::of));
+    }
+
+    /// Returns the remedy for a crash loop that a running daemon reports.
+    public Optional<Remedy> crashLoopRemedy() {
+        if (daemonPid.isEmpty()) {
+            return Optional.empty();
+        }
+        return decision.stream()
+                .flatMap(DaemonDecision::all)
+                .filter(each -> each.reason().equals(Optional.of(ErrorCode.CRASH_LOOP.name())))
+                .flatMap(each -> each.remedy().stream())
+                .findFirst();
     }
 }

@@ -110,6 +110,7 @@ public final class StatusRules {
                 facts.certificates().all().stream()
                         .map(Usable::notAfter)
                         .min(Comparator.naturalOrder());
+        RemediationStatus automation = RemediationStatus.of(facts.manager(), view.at());
         return new ClusterStatus(
                 facts.name(),
                 facts.spec().mode(),
@@ -143,8 +144,9 @@ public final class StatusRules {
                                         holder.user(),
                                         holder.since(),
                                         holder.pid())),
-                RemediationStatus.of(facts.manager(), view.at()),
-                CertificateRules.beforeOtherRemedies(facts).or(() -> next(incidents, health)));
+                automation,
+                CertificateRules.beforeOtherRemedies(facts)
+                        .or(() -> next(incidents, health, automation)));
     }
 
     private static Optional<String> lineage(ClusterFacts facts) {
@@ -164,7 +166,13 @@ public final class StatusRules {
 
     /// Returns the remedy of the worst incident that has one. Warnings wait until the cluster is
     /// healthy.
-    private static Optional<Remedy> next(List<Incident> incidents, Health health) {
+    private static Optional<Remedy> next(
+            List<Incident> incidents, Health health, RemediationStatus automation) {
+        // Between two crashes a member is healthy, so no incident has the remedy.
+        Optional<Remedy> forCrashLoop = automation.crashLoopRemedy();
+        if (health == Health.HEALTHY && forCrashLoop.isPresent()) {
+            return forCrashLoop;
+        }
         List<Incident> candidates =
                 incidents.stream()
                         .filter(incident ->
