@@ -242,8 +242,12 @@ class UpgradeIT {
                                     == 3);
 
             assertThat(each(cluster.status(), "version")).isEqualTo(versions);
-            var status = quorate.run("cluster", "status", "half");
-            assertThat(status.err()).contains("quorate cluster upgrade 3.7.3 -c half");
+            // Until the archiver has reconnected, the next step concerns the archive.
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(2))
+                    .untilAsserted(() ->
+                            assertThat(quorate.run("cluster", "status", "half").err())
+                                    .contains("quorate cluster upgrade 3.7.3 -c half"));
             upgrade(cluster, "3.6.12").expectRefusal(REFUSED, "while some members run etcd 3.6.16");
             upgrade(cluster, NEW).expect(0);
             assertRuns(cluster, NEW);

@@ -392,8 +392,12 @@ class ServerRepairIT {
                 "cluster", "apply", "-c", "prod", "-f", Fleet.file(quorate, spec), "--yes");
     }
 
+    /// Repeats a status that had too little processor time to judge the cluster.
     private CommandRun status() {
-        return quorate.run("cluster", "status", "prod");
+        return await(
+                "a status with enough processor time",
+                () -> quorate.run("cluster", "status", "prod"),
+                run -> !text(run).contains("too little processor time"));
     }
 
     private static String text(CommandRun run) {
@@ -436,8 +440,8 @@ class ServerRepairIT {
         }
     }
 
-    private static <T> void await(String what, Callable<T> value, Predicate<T> condition) {
-        Awaitility.await(what)
+    private static <T> T await(String what, Callable<T> value, Predicate<T> condition) {
+        return Awaitility.await(what)
                 .atMost(Duration.ofMinutes(3))
                 .pollInSameThread()
                 .pollInterval(Duration.ofSeconds(1))
