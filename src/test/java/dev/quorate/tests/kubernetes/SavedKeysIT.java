@@ -73,7 +73,7 @@ class SavedKeysIT {
             assertThat(unchecked.out())
                     .contains("1 encrypted object not checked: no identity")
                     .doesNotContain("decrypted");
-            assertThat(unchecked.err()).contains("--identity FILE");
+            assertThat(unchecked.err()).contains("--identity ESCROW_IDENTITY");
             var drilled =
                     run("dr drill -c prod -o json" + identity).expect(0).json().path("kubernetes");
             assertThat(drilled.path("decrypted").asLong()).isOne();

@@ -94,10 +94,10 @@ class PlantedLinksIT {
                 server write_record '{}' '' started
                 server stage_data "$SUMS"
                 server copy_data member | tar -xzO ./snap/db | grep -x old
-                server quarantine quarantine-1Z-old
+                server quarantine quarantine-1Z-before-restore
                 server install_staged
-                server quarantined | grep ^quarantine-1Z-old
-                server purge quarantine-1Z-old
+                server quarantined | grep ^quarantine-1Z-before-restore
+                server purge quarantine-1Z-before-restore
                 """;
 
         assertThat(followedLinks(script, calls + INSTALLED)).isEmpty();
