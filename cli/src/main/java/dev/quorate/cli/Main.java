@@ -69,22 +69,24 @@ public final class Main {
     /// Wraps an `Error`, because picocli passes only exceptions to the error handler.
     private static int execute(ParseResult parsed) {
         try {
-            int code = runWithReserve(parsed);
-            return code == ExitCode.DONE
-                            && parsed.asCommandLineList().getLast().getCommand()
-                                    instanceof BaseCommand command
-                            && command.unverified()
-                    ? ExitCode.WARNINGS
-                    : code;
+            return runAndFinish(parsed);
         } catch (Error e) {
             throw new ExecutionException(
                     parsed.asCommandLineList().getLast(),
                     e.toString(),
                     new IllegalStateException(e));
+        }
+    }
+
+    private static int runAndFinish(ParseResult parsed) {
+        if (!(parsed.asCommandLineList().getLast().getCommand() instanceof BaseCommand command)) {
+            return runWithReserve(parsed);
+        }
+        try {
+            int code = runWithReserve(parsed);
+            return code == ExitCode.DONE && command.unverified() ? ExitCode.WARNINGS : code;
         } finally {
-            if (parsed.asCommandLineList().getLast().getCommand() instanceof BaseCommand command) {
-                command.finish();
-            }
+            command.finish();
         }
     }
 

@@ -318,7 +318,7 @@ final class CrashSweep {
         // The command line reports an Error like any other failure.
         var last = retry(new InProcessCli(quorate.stateRoot(), mortal), command);
         if (mortal.hasCrashed()) {
-            assertThat(last.expect(1).err()).contains(SimulatedCrash.class.getSimpleName());
+            assertThat(last.expect(1).err()).contains("internal error: simulated crash");
         } else {
             last.expect(0);
         }
