@@ -94,6 +94,11 @@ public record Remedy(@JsonValue List<RemedyStep> steps) {
         return withAll(Stream.of(arguments).map(String::valueOf).toList());
     }
 
+    /// Adds an override to the last step. The operator must fill in the reason.
+    public Remedy overriding(SafetyCheck check) {
+        return with("--override", check, "--reason", "REASON");
+    }
+
     public Remedy withAll(List<String> arguments) {
         return changing(steps.size() - 1, step -> step.appending(arguments));
     }

@@ -2,9 +2,9 @@ package dev.quorate.tests.gameday;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.certs.ClusterPki;
-import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.tests.fixture.CommandRun;
@@ -278,7 +278,7 @@ public final class GameDay implements AutoCloseable {
     }
 
     private void confirmed(List<String> command, String plan, long revision) {
-        if (command.contains(ClaimConflict.OVERRIDE)) {
+        if (command.contains(SafetyCheck.NEWER_SETTINGS.toString())) {
             // The operator has accepted the size in an outdated spec.
             voters = Math.min(voters, 3);
         }

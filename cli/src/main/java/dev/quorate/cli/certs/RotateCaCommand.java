@@ -1,6 +1,7 @@
 package dev.quorate.cli.certs;
 
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.certs.CaRotationService;
@@ -10,7 +11,6 @@ import dev.quorate.cli.command.CommandGroup;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.Capability;
 
@@ -55,7 +55,7 @@ public final class RotateCaCommand extends CommandGroup {
                                         cluster,
                                         first(),
                                         override.reasonFor(
-                                                ManagerFence.ESCROW_OVERRIDE, spec.commandLine()));
+                                                SafetyCheck.OUTDATED_ESCROW, spec.commandLine()));
                 if (!plan.brokenClients().isEmpty()) {
                     warn(
                             "these client certificates will stop working: "

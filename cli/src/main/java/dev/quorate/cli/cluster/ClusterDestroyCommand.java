@@ -1,8 +1,8 @@
 package dev.quorate.cli.cluster;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangeResult;
-import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.OverrideOptions;
@@ -71,7 +71,7 @@ public final class ClusterDestroyCommand extends ChangeCommand {
                             .planDestroy(
                                     cluster,
                                     override.reasonFor(
-                                            ClusterService.UNREACHABLE_HOSTS, spec.commandLine())),
+                                            SafetyCheck.UNREACHABLE_HOSTS, spec.commandLine())),
                     () -> terminal.confirmByName(change, confirm, cluster.name(), warning),
                     subject(cluster) + " destroyed");
             if (!change.dryRun) {

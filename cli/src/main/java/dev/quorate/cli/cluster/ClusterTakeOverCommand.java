@@ -1,6 +1,7 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.recovery.ManagerTakeover;
@@ -12,7 +13,6 @@ import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
 import org.jspecify.annotations.Nullable;
@@ -56,7 +56,7 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
     public Integer call() throws IOException, InterruptedException {
         var request =
                 new ManagerTakeover.Request(
-                        override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine()),
+                        override.reasonFor(SafetyCheck.NEWER_SETTINGS, spec.commandLine()),
                         leak.since(spec.commandLine(), services().clock().instant()));
         Terminal terminal = terminal();
         ManagerTakeover service = services().takeover();

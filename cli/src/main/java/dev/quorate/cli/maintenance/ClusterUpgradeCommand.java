@@ -1,6 +1,6 @@
 package dev.quorate.cli.maintenance;
 
-import dev.quorate.app.cluster.MemberService;
+import dev.quorate.SafetyCheck;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.EtcdVersionOption;
@@ -37,7 +37,7 @@ public final class ClusterUpgradeCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var target = EtcdVersionOption.parse("VERSION", version, spec.commandLine());
-        var reason = override.reasonFor(MemberService.QUORUM_MARGIN, spec.commandLine());
+        var reason = override.reasonFor(SafetyCheck.QUORUM_MARGIN, spec.commandLine());
         try (var cluster = clusters().openFor(option.required(), Capability.PROVISION)) {
             awaitReady(cluster);
             var plan = services().rollouts().planUpgrade(cluster, target, reason, terminal());

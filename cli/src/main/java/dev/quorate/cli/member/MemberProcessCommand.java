@@ -1,5 +1,6 @@
 package dev.quorate.cli.member;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -31,7 +32,7 @@ abstract class MemberProcessCommand extends ChangeCommand {
                 verb + " " + (members.isEmpty() ? "all members" : String.join(", ", members));
         return run(
                 action,
-                override.reasonFor(MemberService.QUORUM_MARGIN, spec.commandLine()),
+                override.reasonFor(SafetyCheck.QUORUM_MARGIN, spec.commandLine()),
                 prompt(question));
     }
 

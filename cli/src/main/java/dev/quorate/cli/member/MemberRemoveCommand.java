@@ -1,9 +1,9 @@
 package dev.quorate.cli.member;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OverrideOptions;
-import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.Capability;
 
 import picocli.CommandLine.Command;
@@ -44,7 +44,8 @@ public final class MemberRemoveCommand extends ChangeCommand {
                             .planRemove(
                                     cluster,
                                     member,
-                                    override.reasonFor(Intent.Remove.OVERRIDE, spec.commandLine()));
+                                    override.reasonFor(
+                                            SafetyCheck.UNREACHABLE_HOSTS, spec.commandLine()));
             execute(plan, prompt("Remove " + member), "Member %s removed".formatted(member));
             return EvenVoterWarning.warn(terminal(), plan);
         }

@@ -1,15 +1,17 @@
 package dev.quorate.cli.option;
 
-import org.jspecify.annotations.Nullable;
+import dev.quorate.SafetyCheck;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The options that override one named safety check. There is no general `--force`.
+/// The options that override a [SafetyCheck].
 public final class OverrideOptions {
     public static final Set<String> NAMES = Set.of("--override", "--reason");
 
@@ -17,40 +19,64 @@ public final class OverrideOptions {
             names = "--override",
             paramLabel = "CHECK",
             description =
-                    "Override a safety check. For stop, restart and upgrade, quorum-margin allows"
-                        + " the cluster to lose quorum. For destroy and in-place restores,"
-                        + " unreachable-hosts leaves lost hosts as they are, and risks a split"
-                        + " brain if they still serve clients. For member remove, it removes a"
-                        + " member that Quorate cannot stop. For restore keys, kubernetes-keys"
-                        + " writes the keys of Kubernetes objects. For rotate-ca, outdated-escrow"
-                        + " continues without the store. For take-over and recover-manager,"
-                        + " newer-settings goes back to older settings.")
-    private @Nullable String check;
+                    "Override a safety check. Repeatable. For stop, restart and upgrade,"
+                        + " quorum-margin allows the cluster to lose quorum. For destroy and"
+                        + " in-place restores, unreachable-hosts leaves lost hosts as they are, and"
+                        + " risks a split brain if they still serve clients. For member remove, it"
+                        + " removes a member that Quorate cannot stop. For restore keys,"
+                        + " kubernetes-keys writes the keys of Kubernetes objects. For rotate-ca,"
+                        + " outdated-escrow continues without the store. For take-over and"
+                        + " recover-manager, newer-settings goes back to older settings.")
+    private List<String> checks = List.of();
 
     @Option(
             names = "--reason",
             paramLabel = "TEXT",
             description = "Reason for --override, recorded in the history.")
-    private @Nullable String reason;
+    private List<String> reasons = List.of();
 
-    /// Returns the reason for overriding the named check, or empty if it is not overridden.
-    public Optional<String> reasonFor(String name, CommandLine commandLine) {
-        if (check == null) {
-            return Optional.empty();
+    /// Returns the reason for overriding a command's only check, or empty if it is not overridden.
+    public Optional<String> reasonFor(SafetyCheck check, CommandLine commandLine) {
+        return among(List.of(check), commandLine).isEmpty()
+                ? Optional.empty()
+                : Optional.of(reason());
+    }
+
+    /// Returns the checks that the operator has overridden.
+    ///
+    /// @param offered all checks of the command
+    /// @throws ParameterException for any other check, or if there is no reason
+    public Set<SafetyCheck> among(List<SafetyCheck> offered, CommandLine commandLine) {
+        List<String> names = offered.stream().map(SafetyCheck::toString).toList();
+        var overridden = EnumSet.noneOf(SafetyCheck.class);
+        for (String check : checks) {
+            if (!names.contains(check)) {
+                throw new ParameterException(
+                        commandLine,
+                        "--override: unknown safety check \"%s\" (expected %s)"
+                                .formatted(check, String.join(" or ", names)));
+            }
+            overridden.add(offered.get(names.indexOf(check)));
         }
-        if (!check.equals(name)) {
-            throw new ParameterException(
-                    commandLine,
-                    "--override: unknown safety check \"%s\" (expected %s)".formatted(check, name));
+        if (!overridden.isEmpty()) {
+            requireReason(commandLine);
         }
-        if (reason == null || reason.isBlank()) {
+        return overridden;
+    }
+
+    /// Returns the text of `--reason`, which may be given once for each override.
+    public String reason() {
+        return String.join("; ", reasons.stream().distinct().toList());
+    }
+
+    private void requireReason(CommandLine commandLine) {
+        if (reasons.isEmpty() || reasons.stream().anyMatch(String::isBlank)) {
             throw new ParameterException(commandLine, "--override requires --reason");
         }
-        if (reason.equals("REASON")) {
+        if (reasons.contains("REASON")) {
             throw new ParameterException(
                     commandLine,
                     "--reason: replace the placeholder REASON with your reason for the override");
         }
-        return Optional.of(reason);
     }
 }

@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
 import dev.quorate.app.recovery.ManagerRecovery;
 import dev.quorate.app.recovery.ManagerTakeover;
@@ -15,7 +16,6 @@ import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
 import org.jspecify.annotations.Nullable;
@@ -86,7 +86,7 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                                 address.get(), identity.identities(), trust.fingerprints());
         var request =
                 new ManagerTakeover.Request(
-                        override.reasonFor(ClaimConflict.OVERRIDE, spec.commandLine()),
+                        override.reasonFor(SafetyCheck.NEWER_SETTINGS, spec.commandLine()),
                         leak.since(spec.commandLine(), services().clock().instant()));
         var plan = service.plan(name, request);
         for (var skipped : plan.skipped()) {

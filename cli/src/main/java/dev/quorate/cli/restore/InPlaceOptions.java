@@ -1,7 +1,7 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.app.Caller;
-import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.wiring.Services;
@@ -23,10 +23,18 @@ import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /// The options from which an in-place restore is planned. [InPlaceFlow] adds those that apply it.
 class InPlaceOptions {
+    private static final List<SafetyCheck> CHECKS =
+            List.of(
+                    SafetyCheck.UNREACHABLE_HOSTS,
+                    SafetyCheck.SILENT_MEMBERS,
+                    SafetyCheck.V2_KEYS,
+                    SafetyCheck.PREFLIGHT);
+
     @Mixin ClusterOption option;
     @Mixin StoreOptions store;
     @Mixin IdentityOption identity;
@@ -48,7 +56,7 @@ class InPlaceOptions {
             Terminal terminal,
             CommandLine commandLine)
             throws IOException, InterruptedException {
-        var skip = override.reasonFor(ClusterService.UNREACHABLE_HOSTS, commandLine).isPresent();
+
         return services.inPlace()
                 .open(
                         cluster,
@@ -58,7 +66,7 @@ class InPlaceOptions {
                                 trust.fingerprints(),
                                 history.choice(),
                                 files.choice(services.clock().instant(), commandLine),
-                                skip,
+                                override.among(CHECKS, commandLine),
                                 Optional.ofNullable(specFile),
                                 terminal.arguments(),
                                 terminal.argumentsWithout(OverrideOptions.NAMES),

@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
 import dev.quorate.app.restore.KeyRestoreService;
 import dev.quorate.cli.command.BaseCommand;
@@ -102,7 +103,7 @@ public final class RestoreKeysCommand extends BaseCommand {
         }
         var wanted =
                 target.target(Optional.empty(), services().clock().instant(), spec.commandLine());
-        var reason = override.reasonFor("kubernetes-keys", spec.commandLine());
+        var reason = override.reasonFor(SafetyCheck.KUBERNETES_KEYS, spec.commandLine());
         var view = new KeyRestoreView(terminal(), output.format);
         try (var scope =
                 trust.open(
@@ -126,7 +127,11 @@ public final class RestoreKeysCommand extends BaseCommand {
                                     .collect(Collectors.toCollection(ArrayList::new));
                     if (reason.isPresent()) {
                         access.addAll(
-                                List.of("--override", "kubernetes-keys", "--reason", reason.get()));
+                                List.of(
+                                        "--override",
+                                        SafetyCheck.KUBERNETES_KEYS.toString(),
+                                        "--reason",
+                                        reason.get()));
                     } else {
                         service.requireNoKubernetesObjects(selection, access);
                     }

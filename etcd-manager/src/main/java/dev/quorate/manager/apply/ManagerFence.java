@@ -3,6 +3,7 @@ package dev.quorate.manager.apply;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.fence.Claim;
@@ -37,9 +38,6 @@ import java.util.concurrent.ConcurrentHashMap;
 ///    fails.
 /// 4. Hosts that have missed a takeover or a change of settings receive the current token.
 public final class ManagerFence {
-    /// The name with which `--override` rotates the CAs while the escrow cannot be updated.
-    public static final String ESCROW_OVERRIDE = "outdated-escrow";
-
     private static final Logger LOG = LoggerFactory.getLogger(ManagerFence.class);
 
     private final ClaimState claims;
@@ -120,7 +118,7 @@ public final class ManagerFence {
         attemptedUpload = Optional.empty();
         Remedy override =
                 Remedy.repeat()
-                        .with("--override", ESCROW_OVERRIDE, "--reason", "REASON")
+                        .overriding(SafetyCheck.OUTDATED_ESCROW)
                         .comment("risk losing the CAs with this machine");
         return new Refuse(
                 ErrorCode.ESCROW_OUTDATED,

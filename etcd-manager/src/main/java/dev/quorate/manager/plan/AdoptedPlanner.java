@@ -2,6 +2,7 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.HostView;
@@ -214,7 +215,8 @@ record AdoptedPlanner(PlanContext context) {
         Remedy override =
                 Subcommand.MEMBER_REMOVE
                         .on(context.spec().name())
-                        .with(name, "--override", Intent.Remove.OVERRIDE, "--reason", "REASON")
+                        .with(name)
+                        .overriding(SafetyCheck.UNREACHABLE_HOSTS)
                         .comment("once etcd is stopped there, or the node is off for good");
         return new Refuse(
                 ErrorCode.UNSAFE,

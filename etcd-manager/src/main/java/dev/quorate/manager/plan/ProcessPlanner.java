@@ -2,6 +2,7 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
@@ -169,7 +170,7 @@ record ProcessPlanner(PlanContext context) {
                 PlanContext.OUTAGE.then(
                         action.on(context.spec().name())
                                 .withAll(requestedMembers(step))
-                                .with("--override", "quorum-margin", "--reason", "REASON"));
+                                .overriding(SafetyCheck.QUORUM_MARGIN));
         return new Refuse(
                 refuse.code(),
                 refuse.problem(),

@@ -2,6 +2,7 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.DataOwner;
@@ -323,8 +324,7 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                         refuse.code(),
                         refuse.problem(),
                         PlanContext.OUTAGE.then(
-                                upgradeCommand()
-                                        .with("--override", "quorum-margin", "--reason", "REASON")))
+                                upgradeCommand().overriding(SafetyCheck.QUORUM_MARGIN)))
                 : decision;
     }
 

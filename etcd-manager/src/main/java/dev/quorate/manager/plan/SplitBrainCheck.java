@@ -2,6 +2,7 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.plan.model.Decision;
@@ -59,7 +60,7 @@ record SplitBrainCheck(PlanContext context) {
                                         .with(
                                                 "MEMBER",
                                                 "--override",
-                                                "quorum-margin",
+                                                SafetyCheck.QUORUM_MARGIN,
                                                 "--reason",
                                                 "REASON"))
                         .then(Subcommand.MEMBER_REPLACE.on(context.spec().name()).with("MEMBER")));

@@ -1,6 +1,7 @@
 package dev.quorate.manager.plan;
 
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.HostView.Data;
@@ -33,11 +34,7 @@ record TeardownPlanner(PlanContext context) {
                                 .then(
                                         Subcommand.CLUSTER_DESTROY
                                                 .on(context.spec().name())
-                                                .with(
-                                                        "--override",
-                                                        "unreachable-hosts",
-                                                        "--reason",
-                                                        "REASON")));
+                                                .overriding(SafetyCheck.UNREACHABLE_HOSTS)));
             }
             if (host.running() && host.owned()) {
                 return context.guard()

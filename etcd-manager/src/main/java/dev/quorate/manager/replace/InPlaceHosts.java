@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.ClusterView;
@@ -224,13 +225,7 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                                 Remedy.check(
                                         "to avoid a split brain, check that these hosts are off or"
                                                 + " cut off from clients, and only then run:"))
-                        .then(
-                                Remedy.repeat()
-                                        .with(
-                                                "--override",
-                                                "unreachable-hosts",
-                                                "--reason",
-                                                "REASON"));
+                        .then(Remedy.repeat().overriding(SafetyCheck.UNREACHABLE_HOSTS));
         if (view.hosts().stream().anyMatch(InPlaceHosts::usable)) {
             return remedy;
         }

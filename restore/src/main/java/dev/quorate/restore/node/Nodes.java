@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
@@ -283,13 +284,7 @@ public record Nodes(
                                                                     String.join(
                                                                             ", ",
                                                                             omitted.keySet())))))
-                            .then(
-                                    Remedy.repeat()
-                                            .with(
-                                                    "--override",
-                                                    "unreachable-hosts",
-                                                    "--reason",
-                                                    "REASON")));
+                            .then(Remedy.repeat().overriding(SafetyCheck.UNREACHABLE_HOSTS)));
         }
         return List.copyOf(omitted.keySet());
     }

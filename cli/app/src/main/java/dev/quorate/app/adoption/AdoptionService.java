@@ -7,6 +7,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
@@ -404,7 +405,7 @@ public record AdoptionService(
                         "The cluster is registered, but takes no backups.",
                         Subcommand.CLUSTER_TAKE_OVER
                                 .on(conflict.cluster())
-                                .with("--override", ClaimConflict.OVERRIDE, "--reason", "REASON")
+                                .overriding(SafetyCheck.NEWER_SETTINGS)
                                 .comment("shows the recipients, and continues with them"));
             }
         }

@@ -3,12 +3,12 @@ package dev.quorate.app.certs;
 import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.SafetyCheck;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.certs.CaRotation.Phase;
-import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent;
 
@@ -54,7 +54,7 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
                                         ShellText.arguments(
                                                 List.of(
                                                         "--override",
-                                                        ManagerFence.ESCROW_OVERRIDE,
+                                                        SafetyCheck.OUTDATED_ESCROW.toString(),
                                                         "--reason",
                                                         reason)))
                                 .orElse("");

@@ -1,6 +1,7 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.SafetyCheck;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
@@ -40,9 +41,6 @@ public record ClusterService(
         Machine machine,
         ChangeService changes,
         RolloutService rollouts) {
-
-    /// The name of the safety check that keeps a destroy from leaving members on unreachable hosts.
-    public static final String UNREACHABLE_HOSTS = "unreachable-hosts";
 
     /// Short, because flags are read from the process's command line and need no response from the
     /// member.
@@ -129,7 +127,8 @@ public record ClusterService(
     /// Plans stopping all members and quarantining their data. Unreachable servers without a member
     /// are skipped.
     ///
-    /// @param overrideReason present to skip all unreachable hosts; see [#UNREACHABLE_HOSTS]
+    /// @param overrideReason present to skip all unreachable hosts; see
+    ///   [SafetyCheck#UNREACHABLE_HOSTS]
     public ChangePlan planDestroy(Cluster cluster, Optional<String> overrideReason)
             throws IOException, InterruptedException {
         var skipped = List.<String>of();
@@ -152,7 +151,7 @@ public record ClusterService(
                                 .map(reason ->
                                         " --override %s --reason %s"
                                                 .formatted(
-                                                        UNREACHABLE_HOSTS,
+                                                        SafetyCheck.UNREACHABLE_HOSTS,
                                                         ShellText.quoted(reason)))
                                 .orElse("");
         return changes.plan(cluster, new Intent.Destroy(skipped), command);

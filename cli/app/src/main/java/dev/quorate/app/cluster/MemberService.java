@@ -2,6 +2,7 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
@@ -29,9 +30,6 @@ import java.util.stream.Collectors;
 /// name.
 public record MemberService(LocalHostAllocator localHosts, ChangeService changes) {
 
-    /// The name of the safety check that keeps a stop or restart from losing quorum.
-    public static final String QUORUM_MARGIN = "quorum-margin";
-
     /// A spec with more members is invalid.
     private static final int VOTERS_MAX = 7;
 
@@ -45,7 +43,7 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
     /// Plans starting, stopping or restarting members.
     ///
     /// @param members in the order in which to act; empty for all
-    /// @param overrideReason present to override the [#QUORUM_MARGIN] check
+    /// @param overrideReason present to override the [SafetyCheck#QUORUM_MARGIN] check
     public ChangePlan plan(
             Cluster cluster,
             ProcessAction action,
@@ -70,7 +68,8 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
                                 overrideReason
                                         .map(reason ->
                                                 " --override %s --reason '%s'"
-                                                        .formatted(QUORUM_MARGIN, reason))
+                                                        .formatted(
+                                                                SafetyCheck.QUORUM_MARGIN, reason))
                                         .orElse(""));
         return changes.plan(cluster, intent, command);
     }
@@ -174,7 +173,7 @@ public record MemberService(LocalHostAllocator localHosts, ChangeService changes
                             .map(reason ->
                                     " --override %s --reason %s"
                                             .formatted(
-                                                    Intent.Remove.OVERRIDE,
+                                                    SafetyCheck.UNREACHABLE_HOSTS,
                                                     ShellText.quoted(reason)))
                             .orElse("");
             return changes.plan(

@@ -2,6 +2,7 @@ package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -49,7 +50,7 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
 
     /// Plans an upgrade or a downgrade, or the rest of one.
     ///
-    /// @param overrideReason present to accept an outage; see [MemberService#QUORUM_MARGIN]
+    /// @param overrideReason present to accept an outage; see [SafetyCheck#QUORUM_MARGIN]
     public ChangePlan planUpgrade(
             Cluster cluster,
             EtcdVersion target,
@@ -83,7 +84,7 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
                                         .map(reason ->
                                                 " --override %s --reason %s"
                                                         .formatted(
-                                                                MemberService.QUORUM_MARGIN,
+                                                                SafetyCheck.QUORUM_MARGIN,
                                                                 ShellText.quoted(reason)))
                                         .orElse(""));
         var refusal =

@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.OperatorException;
+import dev.quorate.SafetyCheck;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.backup.Repositories;
@@ -211,7 +212,7 @@ public record InPlaceDrivers(
                 options.command(),
                 options.caller().user(),
                 options.timeouts().operation(),
-                options.skipUnreachable(),
+                options.overrides().contains(SafetyCheck.UNREACHABLE_HOSTS),
                 progress.steps());
     }
 

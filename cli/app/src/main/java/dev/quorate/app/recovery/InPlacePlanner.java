@@ -2,6 +2,7 @@ package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Stopwatch;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -60,6 +61,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Plans the replacement of a cluster's data. The cluster keeps its name, CAs and repository.
 /// Restore, undo and quorum recovery differ only in how they choose the source. [InPlaceRun]
@@ -80,7 +82,7 @@ public final class InPlacePlanner implements Closeable {
     /// @param store overrides the store to restore from
     /// @param trust the fingerprints to trust in place of the cluster's key
     /// @param files the saved files that empty kubeadm nodes get
-    /// @param skipUnreachable whether the operator has accepted hosts that cannot be fenced
+    /// @param overrides the checks that the operator has overridden
     /// @param specFile a spec with other hosts or addresses
     /// @param command the command line after `quorate`, for the lock and the journal
     /// @param resumeCommand that line without its override. A restore that starts over must repeat
@@ -91,7 +93,7 @@ public final class InPlacePlanner implements Closeable {
             List<String> trust,
             HistoryChoice history,
             FileReview.Choice files,
-            boolean skipUnreachable,
+            Set<SafetyCheck> overrides,
             Optional<Path> specFile,
             String command,
             String resumeCommand,

@@ -74,7 +74,7 @@ public record InPlaceService(
                         List.of(),
                         HistoryChoice.NONE,
                         new FileReview.Choice(Optional.empty(), Set.of()),
-                        false,
+                        Set.of(),
                         Optional.empty(),
                         command,
                         command,

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.host.fence.ObservedToken;
@@ -109,7 +110,7 @@ public record TakeoverPlan(
                         : "goes back to the settings of " + source;
         Remedy goBack =
                 Remedy.repeat()
-                        .with("--override", ClaimConflict.OVERRIDE, "--reason", "REASON")
+                        .overriding(SafetyCheck.NEWER_SETTINGS)
                         .comment("only if the newer settings are lost; " + effect);
         throw ErrorCode.STATE_OUTDATED.error(
                 "%s of cluster \"%s\" is outdated: %s".formatted(source, cluster, abandoned.get()),

@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.KeyText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
@@ -264,13 +265,7 @@ public record KeyRestoreService(Clusters clusters, InstantSource clock, BackupSc
                                                 "to write the keys anyway, check that the API"
                                                         + " server can read and decrypt them, then"
                                                         + " run:"))
-                                .then(
-                                        Remedy.repeat()
-                                                .with(
-                                                        "--override",
-                                                        "kubernetes-keys",
-                                                        "--reason",
-                                                        "REASON")));
+                                .then(Remedy.repeat().overriding(SafetyCheck.KUBERNETES_KEYS)));
             }
         });
     }

@@ -17,9 +17,6 @@ import java.util.function.Function;
 /// @param hasEscrow whether the spec has escrow recipients
 public record ClaimConflict(
         String cluster, ClaimRecord own, List<ObservedToken> tokens, boolean hasEscrow) {
-    /// The name with which `--override` goes back to older settings.
-    public static final String OVERRIDE = "newer-settings";
-
     public ClaimConflict {
         tokens = List.copyOf(tokens);
     }

@@ -69,9 +69,6 @@ public sealed interface Intent {
     ///   that Quorate cannot stop
     @JsonTypeName("Remove")
     record Remove(MemberId target, Optional<String> unstoppedOverride) implements Intent {
-        /// The name with which `--override` removes such a member.
-        public static final String OVERRIDE = "unreachable-hosts";
-
         public Remove(MemberId target) {
             this(target, Optional.empty());
         }

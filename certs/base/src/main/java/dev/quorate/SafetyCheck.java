@@ -1,0 +1,30 @@
+package dev.quorate;
+
+import java.util.Locale;
+
+/// A check that an operator can pass with `--override NAME --reason TEXT`. There is no general
+/// `--force`.
+public enum SafetyCheck {
+    /// A step would cost the cluster its quorum.
+    QUORUM_MARGIN,
+    /// A member cannot be stopped, because its host is unreachable.
+    UNREACHABLE_HOSTS,
+    /// A majority of the members runs, and does not respond to this machine.
+    SILENT_MEMBERS,
+    /// The cluster has keys in the v2 store, which no backup contains.
+    V2_KEYS,
+    /// A known fault would keep a stopped member from starting again.
+    PREFLIGHT,
+    /// The keys belong to Kubernetes objects.
+    KUBERNETES_KEYS,
+    /// The escrow cannot be updated.
+    OUTDATED_ESCROW,
+    /// The store or the hosts have newer settings than this manager.
+    NEWER_SETTINGS;
+
+    /// Returns the name on the command line, such as `quorum-margin`.
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}
