@@ -16,6 +16,8 @@ import dev.quorate.tests.gameday.Site;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -137,6 +139,17 @@ final class Deployment implements Site, AutoCloseable {
 
     void pass(int seconds) {
         site.pass(Duration.ofSeconds(seconds));
+    }
+
+    /// Saves the transcript of a failed run, and returns the first line of the failure and the
+    /// file.
+    String saveFailure(String name, Scenario scenario, Throwable failed) throws IOException {
+        var trace = new StringWriter();
+        failed.printStackTrace(new PrintWriter(trace));
+        Path file = Files.createDirectories(Path.of("target/gamedays")).resolve(name + ".txt");
+        Files.writeString(
+                file, "%s\n%s\n== FAILED\n%s".formatted(scenario, manager.transcript(), trace));
+        return "%s; see %s".formatted(failed.toString().lines().findFirst().orElseThrow(), file);
     }
 
     /// The ports are never opened, and the data directories are never created.

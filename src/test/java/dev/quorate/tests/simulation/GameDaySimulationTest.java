@@ -16,10 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -127,19 +124,11 @@ class GameDaySimulationTest {
                 addTrouble(deployment, day);
                 return Optional.empty();
             } catch (Exception | AssertionError | Violation failed) {
-                var trace = new StringWriter();
-                failed.printStackTrace(new PrintWriter(trace));
-                Path file =
-                        Files.createDirectories(Path.of("target/gamedays")).resolve(seed + ".txt");
-                Files.writeString(
-                        file,
-                        "%s\n%s\n== FAILED\n%s"
-                                .formatted(scenario, deployment.manager.transcript(), trace));
                 return Optional.of(
-                        "%s; see %s, or replay with -Dtests.seed=%d -Dsimulation.gamedays=1"
+                        "%s, or replay with -Dtests.seed=%d -Dsimulation.gamedays=1"
                                 .formatted(
-                                        failed.toString().lines().findFirst().orElseThrow(),
-                                        file,
+                                        deployment.saveFailure(
+                                                Long.toString(seed), scenario, failed),
                                         seed));
             }
         } catch (IOException failed) {

@@ -74,6 +74,11 @@ final class ModelDaemon {
         }
     }
 
+    /// Starts the periodic comparison of the members' hashes.
+    void compareData() {
+        start("daemon-compare", (_, automation, state) -> automation.compareData(state));
+    }
+
     private void start(String name, Loop loop) {
         var model = new ModelPorts(deployment, name, manager.deposed);
         boolean first = threads.isEmpty();

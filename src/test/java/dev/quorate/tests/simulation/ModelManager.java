@@ -33,10 +33,17 @@ final class ModelManager extends Manager {
     private Optional<Mishap> mishap = Optional.empty();
     private int mishapAt;
     private int effects;
+    private StepListener steps = (_, _) -> {};
 
     /// Something that happens in the middle of a command.
     interface Mishap {
         void strike(ModelProgram command) throws IOException;
+    }
+
+    /// Runs in a command's thread before each side effect, after each copy of a member's data, and
+    /// while a prompt waits. It can let time pass with [ModelProgram#sleep].
+    interface StepListener {
+        void before(ModelProgram command, boolean prompt) throws IOException;
     }
 
     ModelManager(Deployment deployment, boolean deposed) {
@@ -48,6 +55,11 @@ final class ModelManager extends Manager {
     void plan(int effect, Mishap next) {
         mishapAt = effect;
         mishap = Optional.of(next);
+    }
+
+    /// Replaces the listener for all later commands.
+    void atEachStep(StepListener listener) {
+        steps = listener;
     }
 
     /// Returns the number of side effects that the last command has reached.
@@ -87,6 +99,7 @@ final class ModelManager extends Manager {
         boolean status = command.subList(0, 2).equals(List.of("cluster", "status"));
         effects = 0;
         model.program.atCrashPoint(() -> beforeEffect(model.program));
+        model.afterCopy = () -> step(model.program, false);
         model.program.start(() -> {
             if (status) {
                 truths.add(Truth.of(deployment));
@@ -100,6 +113,7 @@ final class ModelManager extends Manager {
                     cli.confirming(
                             _ -> model.ports(),
                             Deployment.CLUSTER,
+                            () -> step(model.program, true),
                             command.toArray(String[]::new)));
             if (status) {
                 truths.add(Truth.of(deployment));
@@ -123,7 +137,17 @@ final class ModelManager extends Manager {
         return run;
     }
 
+    private void step(ModelProgram command, boolean prompt) {
+        try {
+            steps.before(command, prompt);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        command.requireAlive();
+    }
+
     private void beforeEffect(ModelProgram command) {
+        step(command, false);
         try {
             if (++effects == mishapAt && mishap.isPresent()) {
                 mishap.get().strike(command);

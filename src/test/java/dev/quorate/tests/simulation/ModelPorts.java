@@ -47,6 +47,8 @@ final class ModelPorts {
     /// The work of the process's other threads, which runs while it waits for a watch or a retry.
     ModelProgram.Body whileIdle = () -> {};
 
+    Runnable afterCopy = () -> {};
+
     ModelPorts(Deployment deployment, String name) {
         this(deployment, name, false);
     }
@@ -100,6 +102,7 @@ final class ModelPorts {
             MemberFiles.overwritePages(target);
         }
         deployment.copiedData.damage(host.name(), target);
+        afterCopy.run();
     }
 
     private final class VirtualClock implements Clock {

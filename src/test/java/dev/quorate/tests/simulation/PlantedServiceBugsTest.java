@@ -48,6 +48,36 @@ class PlantedServiceBugsTest {
                             "findsWritesWhoseRevisionsTheSourceUsedForOtherRequests"),
                     new Bug(
                             "recovery/InPlaceRun",
+                            "planner.compareSourcesAgain(confirmed, stopped)",
+                            "confirmed",
+                            RecoverySimulationTest.class,
+                            "seedsWithAHiddenQuorumPass"),
+                    new Bug(
+                            "recovery/InPlaceCluster",
+                            "!options.overrides().contains(SafetyCheck.SILENT_MEMBERS)",
+                            "nodes.isPresent()",
+                            RecoverySimulationTest.class,
+                            "seedsWithAHiddenQuorumPass"),
+                    new Bug(
+                            "recovery/InPlaceRun",
+                            "cluster.requireNoQuorum(view, work.choice().from());",
+                            "",
+                            RecoverySourceScenariosTest.class,
+                            "quorumThatReturnsWhileThePromptWaitsIsLeftAlone"),
+                    new Bug(
+                            "recovery/InPlaceRun",
+                            "requireUnchangedSincePlan();",
+                            "",
+                            RecoverySourceScenariosTest.class,
+                            "specThatChangesWhileThePromptWaitsIsNotOverwritten"),
+                    new Bug(
+                            "recovery/RecoverySourceSelector",
+                            "last.differing().contains(id)",
+                            "false",
+                            RecoverySourceScenariosTest.class,
+                            "memberWhoseHashDiffersIsUsedOnlyOnRequest"),
+                    new Bug(
+                            "recovery/InPlaceRun",
                             "served && QuorumStarter.hasQuorum(view)",
                             "false",
                             RecoveryScenariosTest.class,

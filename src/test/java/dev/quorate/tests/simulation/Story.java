@@ -11,6 +11,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.GameDay;
+import dev.quorate.tests.gameday.Manager;
 import dev.quorate.tests.gameday.Scenario;
 
 import tools.jackson.databind.JsonNode;
@@ -71,6 +72,18 @@ final class Story {
         String id = run("backup now --wait -o json").json().path("id").asString();
         deployment.pass(3);
         return "restore run --in-place --to-snapshot " + id;
+    }
+
+    /// Kills a replacement as soon as the cluster record has it. The old members are still running.
+    void killAtCommit(String command) throws IOException, InterruptedException {
+        Path record = deployment.home().resolve("clusters/prod/record.json");
+        deployment.manager.atEachStep((program, _) -> {
+            if (Files.readString(record).contains("RESTORING")) {
+                program.kill();
+            }
+        });
+        run(command).expect(Manager.KILLED);
+        deployment.manager.atEachStep((_, _) -> {});
     }
 
     /// Asserts the verdict and the reasons behind it, and returns the status.

@@ -102,8 +102,20 @@ final class InPlaceFlow extends InPlaceOptions {
             losses.add(
                     plan.resumed()
                             ? "none beyond what the interrupted restore has discarded"
-                            : "none known");
+                            : "none expected: a majority has complete logs, which are read again"
+                                    + " after the stop");
         }
+        return lossLines(losses);
+    }
+
+    private static List<String> dataLoss(InPlaceResult.Recovered recovered) {
+        if (recovered.dataLoss().isEmpty()) {
+            return List.of("none: the complete logs of a majority were read after the stop");
+        }
+        return recovered.dataLoss();
+    }
+
+    private static List<String> lossLines(List<String> losses) {
         var lines = new ArrayList<String>();
         losses.forEach(
                 loss -> lines.add(field(lines.isEmpty() ? RestoreView.DATA_LOSS : "", loss)));
@@ -175,6 +187,8 @@ final class InPlaceFlow extends InPlaceOptions {
                                         .map(outage ->
                                                 "; it was unavailable for " + Text.duration(outage))
                                         .orElse("")));
+        result.recovered()
+                .ifPresent(recovered -> lossLines(dataLoss(recovered)).forEach(terminal::note));
         terminal.note(field("Revision", "bumped to " + result.servedRevision()));
         terminal.note(verification(result));
         terminal.note(field("Time", result.seconds().text(true)));

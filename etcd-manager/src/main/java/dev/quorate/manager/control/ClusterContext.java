@@ -565,7 +565,13 @@ public record ClusterContext(
         if (last.request().equals(ClusterRecord.Request.UNKNOWN)) {
             return record.external() ? undo : recover.comment("resume it").or(undo);
         }
-        Remedy resume = Remedy.rerun(last.command()).comment("resume it, at the same revision");
+        boolean sourceChosen = last.revision() > 0;
+        Remedy resume =
+                Remedy.rerun(last.command())
+                        .comment(
+                                sourceChosen
+                                        ? "resume it, at the same revision"
+                                        : "resume it; compares the sources again");
         if (last.request().equals(ClusterRecord.Request.UNDO)) {
             return resume;
         }

@@ -32,6 +32,7 @@ import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
+import dev.quorate.manager.replace.RunningMembers;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -250,6 +251,21 @@ public final class ManagedDriver implements InPlaceDriver {
         };
     }
 
+    @Override
+    public RunningMembers running(ClusterView seen) throws IOException {
+        var running = new ArrayList<RunningMembers.Member>();
+        for (HostView host : seen.hosts()) {
+            if (host.running() && host.identity().filter(DataOwner::ours).isPresent()) {
+                running.add(
+                        new RunningMembers.Member(
+                                host.name(), host.spec().clientUrl(), host.answered().isPresent()));
+            }
+        }
+        int voters =
+                seen.voters().isEmpty() ? context.managedSpec().members() : seen.voters().size();
+        return new RunningMembers(voters, running);
+    }
+
     /// The journal may predate an upgrade. An unfinished restore has stored its version in the
     /// spec.
     @Override
@@ -278,16 +294,22 @@ public final class ManagedDriver implements InPlaceDriver {
                                         + "-"
                                         + JournalSummary.of(context.state().journal().operations())
                                                 .namesUsed()));
-        context.record()
-                .inPlace()
-                .ifPresent(last -> last.placements().forEach(at -> used.add(at.member())));
-        var request = new Intent.Restore(incarnation, hosts.placements(used));
+        ClusterRecord record = context.record();
+        List<Placement> last =
+                record.inPlace().map(ClusterRecord.InPlace::placements).orElse(List.of());
+        last.forEach(at -> used.add(at.member()));
+        List<Placement> unfinished =
+                record.state() == ClusterRecord.State.RESTORING ? last : List.of();
+        var request = new Intent.Restore(incarnation, hosts.placements(used, unfinished));
         var preview = PlanPreview.ofInPlace(spec, view, request);
         if (preview.end() instanceof Refuse refuse) {
             throw refuse.error();
         }
         return new Layout(
-                request, hosts.unfencedNames(), steps(preview), hosts.notes(request.placements()));
+                request,
+                hosts.unfencedNames(),
+                steps(preview),
+                hosts.notes(request.placements(), unfinished));
     }
 
     @Override

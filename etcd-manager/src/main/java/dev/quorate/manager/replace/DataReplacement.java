@@ -9,6 +9,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.ClusterState;
@@ -22,7 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// Runs the sequence that replaces a cluster's data: [#begin], [#run] and [#finish].
+/// Runs the sequence that replaces a cluster's data: [#begin], [#run] and [#finish]. If the source
+/// is the data of members that can still run, [#stopSource] and [#commit] take the place of
+/// [#begin].
 ///
 /// @param lock the cluster's operation lock
 public record DataReplacement(
@@ -117,77 +120,132 @@ public record DataReplacement(
                 .filter(next -> !next.equals(record));
     }
 
-    /// Stops the members of the state that an undo or a recovery is about to read, if an unfinished
-    /// replacement has left them running. They would accept writes after they were read.
-    ///
-    /// @return whether any were running, so that the sources must be compared again
-    public boolean stopSource(Request asked) throws IOException, InterruptedException {
-        var record = state.record();
-        if (record.state() != State.RESTORING) {
-            return false;
-        }
-        var report = driver.report();
-        var running =
-                DataReplacementPlanner.source(record, report, asked)
-                        .map(ClusterRecord.Previous::incarnation)
-                        .filter(wanted ->
-                                !wanted.equals(record.incarnation()) && report.runs(wanted))
-                        .isPresent();
-        if (running) {
-            driver.apply(
-                    Phase.STOP, new Intent.Restore(record.incarnation(), List.of()), source, lock);
-        }
-        return running;
-    }
-
     /// Stages the data, saves the current state, and writes the new incarnation to the record. That
     /// one write supersedes the old members and any unfinished replacement, and suspends automatic
     /// repair and archiving. After a failure, the cluster is as it was.
     public void begin(Order order, Observation observation, Saver saver, InstantSource clock)
             throws IOException, InterruptedException {
-        var record = state.record();
-        var request = order.layout().request();
-        ClusterRecord.InPlace next;
+        ClusterRecord record = state.record();
+        if (DataReplacementPlanner.sourceMayChange(record, order.request())) {
+            throw new IllegalStateException("the members of the source must be stopped first");
+        }
+        Intent.Restore request = order.layout().request();
+        discardUnfinished(record);
+        stage(request);
+        InPlace next;
         try {
-            if (record.state() == State.RESTORING) {
-                driver.discard(record.restore(), source, lock);
-            }
-            driver.apply(Phase.STAGE, request, source, lock);
-            // Staging can take minutes, so the plan is checked against one fresh observation.
-            ClusterView seen = driver.observeLast(observation);
-            var layout = driver.plan(request.incarnation(), source.binaries().version(), seen);
-            if (!layout.request().equals(request)
-                    || !order.layout().unreachable().containsAll(layout.unreachable())) {
-                throw changed(state.name());
-            }
-            var report = driver.report(seen);
-            var saved = saver.save(seen, DataReplacementPlanner.mayHaveServed(record, report));
-            next =
-                    new ClusterRecord.InPlace(
-                            clock.instant(),
-                            order.request(),
-                            order.command(),
-                            request.placements(),
-                            order.revision(),
-                            order.served(),
-                            DataReplacementPlanner.replaced(record, report, saved),
-                            DataReplacementPlanner.source(record, report, order.request()));
-            next =
-                    next.withUnfenced(
-                            DataReplacementPlanner.unfenced(
-                                    record, report, order.layout().unreachable()));
+            next = checkAndSave(order, record, observation, saver, clock);
         } catch (OperatorException | IOException failed) {
-            try {
-                driver.discard(request, source, lock);
-            } catch (OperatorException | IOException left) {
-                failed.addSuppressed(left);
-            }
+            discardAfter(failed, request);
             throw failed;
         }
         source.keep(request.incarnation());
         lock.check();
         state.write(record.restoring(request.incarnation(), order.origin(), next));
         source.delete(record.incarnation());
+    }
+
+    /// Begins a replacement whose source can still accept writes, by stopping its members. The
+    /// caller then compares the sources again, builds the snapshot, and calls [#commit].
+    ///
+    /// The record gets the new incarnation first, so that nothing starts the old members again. It
+    /// has neither a revision nor a snapshot yet, so after a failure, the same command starts over
+    /// and compares the sources again.
+    ///
+    /// @param confirmed the order from the first comparison
+    /// @return the copies of the data. No member of the source runs on a host that responds.
+    /// @throws OperatorException [ErrorCode#CONFLICT] if the hosts have changed since the plan
+    public DataReport stopSource(
+            Order confirmed, Observation observation, Saver saver, InstantSource clock)
+            throws IOException, InterruptedException {
+        ClusterRecord record = state.record();
+        String incarnation = confirmed.layout().request().incarnation();
+        discardUnfinished(record);
+        driver.prepareHosts(lock);
+        InPlace next = checkAndSave(confirmed, record, observation, saver, clock);
+        lock.check();
+        state.write(record.restoring(incarnation, "", next.withRevisions(0, confirmed.served())));
+        source.delete(record.incarnation());
+
+        driver.apply(Phase.STOP, new Intent.Restore(incarnation, List.of()), source, lock);
+        DataReport stopped = driver.report(observation.take());
+        // The stop skips a host that is unreachable at that moment.
+        if (stopped.runs(next.source().orElseThrow().incarnation())) {
+            throw ErrorCode.CONFLICT.error(
+                    "cannot compare the sources: an old member is running again", Remedy.repeat());
+        }
+        return stopped;
+    }
+
+    /// Stages the data after [#stopSource], and makes the replacement resumable with that data.
+    ///
+    /// @param order has the layout of the confirmed order
+    public void commit(Order order) throws IOException, InterruptedException {
+        ClusterRecord record = state.record();
+        InPlace chosen =
+                record.inPlace().orElseThrow().withRevisions(order.revision(), order.served());
+        stage(record.restore());
+        lock.check();
+        state.write(record.restoring(record.incarnation(), order.origin(), chosen));
+        // A snapshot lets a command resume, so the record must describe it first.
+        source.keep(record.incarnation());
+    }
+
+    private void discardUnfinished(ClusterRecord record) throws IOException, InterruptedException {
+        if (record.state() == State.RESTORING) {
+            driver.discard(record.restore(), source, lock);
+        }
+    }
+
+    private void stage(Intent.Restore request) throws IOException, InterruptedException {
+        try {
+            driver.apply(Phase.STAGE, request, source, lock);
+        } catch (OperatorException | IOException failed) {
+            discardAfter(failed, request);
+            throw failed;
+        }
+    }
+
+    private void discardAfter(Exception failed, Intent.Restore request)
+            throws InterruptedException {
+        try {
+            driver.discard(request, source, lock);
+        } catch (OperatorException | IOException left) {
+            failed.addSuppressed(left);
+        }
+    }
+
+    /// Checks the plan against one fresh observation, because the prompt and the staging can take
+    /// minutes. Returns the replacement to record.
+    private InPlace checkAndSave(
+            Order order,
+            ClusterRecord record,
+            Observation observation,
+            Saver saver,
+            InstantSource clock)
+            throws IOException, InterruptedException {
+        Intent.Restore request = order.layout().request();
+        ClusterView seen = driver.observeLast(observation);
+        var layout = driver.plan(request.incarnation(), source.binaries().version(), seen);
+        if (!layout.request().equals(request)
+                || !order.layout().unreachable().containsAll(layout.unreachable())) {
+            throw changed(state.name());
+        }
+        DataReport report = driver.report(seen);
+        Optional<String> saved =
+                saver.save(seen, DataReplacementPlanner.mayHaveServed(record, report));
+        var next =
+                new InPlace(
+                        clock.instant(),
+                        order.request(),
+                        order.command(),
+                        request.placements(),
+                        order.revision(),
+                        order.served(),
+                        DataReplacementPlanner.replaced(record, report, saved),
+                        DataReplacementPlanner.source(record, report, order.request()));
+        return next.withUnfenced(
+                DataReplacementPlanner.unfenced(record, report, order.layout().unreachable()));
     }
 
     /// Returns the error for a plan that no longer matches the cluster.

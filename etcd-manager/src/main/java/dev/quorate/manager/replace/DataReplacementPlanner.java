@@ -190,6 +190,16 @@ public final class DataReplacementPlanner {
         };
     }
 
+    /// Returns whether the members of the [#source] may accept writes until the replacement stops
+    /// them. Stopped members count too, because they can be started while a prompt waits.
+    public static boolean sourceMayChange(ClusterRecord record, Request asked) {
+        return switch (asked.kind()) {
+            case RESTORE -> false;
+            case RECOVERY -> true;
+            case UNDO -> record.state() == State.RESTORING;
+        };
+    }
+
     /// Returns the record as the hosts and the backups show it: with the newest incarnation, and
     /// `ACTIVE` if nothing remains of its replacement.
     ///

@@ -46,6 +46,14 @@ public interface InPlaceDriver extends AutoCloseable {
         return observation.take();
     }
 
+    /// Returns the members of the record's incarnation that are running. Only a target that
+    /// [#recoversQuorum] knows them.
+    ///
+    /// @param seen as for [#report(ClusterView)]
+    default RunningMembers running(ClusterView seen) throws IOException, InterruptedException {
+        throw new IllegalStateException("this target has no quorum recovery");
+    }
+
     /// Returns the etcd version that the members last ran.
     EtcdVersion version() throws IOException, InterruptedException;
 
@@ -84,6 +92,10 @@ public interface InPlaceDriver extends AutoCloseable {
     /// Describes the steps that remain of a replacement that has begun.
     List<String> remaining(Intent.Restore request, Phase next)
             throws IOException, InterruptedException;
+
+    /// Gives the hosts any files without which their members cannot be stopped. `STAGE` includes
+    /// this.
+    default void prepareHosts(HeldLock lock) throws IOException, InterruptedException {}
 
     /// Completes a phase from `STAGE` to `PUBLISH`, other than `VERIFY`. From `STOP` on, a target
     /// may continue with the later phases.

@@ -16,6 +16,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -100,7 +101,9 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
     }
 
     /// Describes the consequences of these placements.
-    public List<String> notes(List<Placement> members) {
+    ///
+    /// @param unfinished as for [#placements]
+    public List<String> notes(List<Placement> members, List<Placement> unfinished) {
         var notes = new ArrayList<String>();
         if (!unfencedNames().isEmpty()) {
             var managed =
@@ -126,14 +129,21 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                                     spec.name()));
         }
         if (view.hosts().stream().anyMatch(host -> host.spec().draining())
-                || members.stream()
-                        .anyMatch(at -> view.host(at.host()).filter(HostView::owned).isEmpty())) {
+                || members.stream().anyMatch(at -> isNewHost(at.host(), unfinished))) {
             notes.add(
                     "The endpoints may change. Afterward, compare your clients with: quorate"
                             + " cluster endpoints -c "
                             + spec.name());
         }
         return notes;
+    }
+
+    private boolean isNewHost(String host, List<Placement> unfinished) {
+        return view.host(host).filter(HostView::owned).isEmpty() && !uses(unfinished, host);
+    }
+
+    private static boolean uses(List<Placement> members, String host) {
+        return members.stream().anyMatch(at -> at.host().equals(host));
     }
 
     private boolean hasMember(HostView host) {
@@ -145,11 +155,14 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
     /// Returns fewer members than the spec has if too few hosts are usable.
     ///
     /// @param usedNames member names that the hosts may not show
-    public List<Placement> placements(List<String> usedNames) {
+    /// @param unfinished the members of an unfinished replacement, which may have emptied their
+    ///   hosts
+    public List<Placement> placements(List<String> usedNames, List<Placement> unfinished) {
+        ToIntFunction<HostView> rank = host -> rank(host, unfinished);
         var usable =
                 view.hosts().stream()
                         .filter(InPlaceHosts::usable)
-                        .sorted(Comparator.comparingInt(this::rank))
+                        .sorted(Comparator.comparingInt(rank))
                         .toList();
         int members = Math.min(spec.members(), usable.size());
         if (members == 0) {
@@ -164,11 +177,17 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                                             .with("-f", "SPEC")
                                             .comment("to move to other hosts or addresses")));
         }
-        int lastRank = rank(usable.get(members - 1));
+        int lastRank = rank.applyAsInt(usable.get(members - 1));
         var certain =
-                usable.stream().filter(host -> rank(host) < lastRank).map(HostView::name).toList();
+                usable.stream()
+                        .filter(host -> rank.applyAsInt(host) < lastRank)
+                        .map(HostView::name)
+                        .toList();
         var equal =
-                usable.stream().filter(host -> rank(host) == lastRank).map(HostView::spec).toList();
+                usable.stream()
+                        .filter(host -> rank.applyAsInt(host) == lastRank)
+                        .map(HostView::spec)
+                        .toList();
         var spread = Placement.initial(spec.withHosts(equal).withMembers(members - certain.size()));
         var hosts = Stream.concat(certain.stream(), spread.stream().map(Placement::host)).toList();
         int first = firstNumber(usedNames);
@@ -177,9 +196,10 @@ public record InPlaceHosts(ManagedSpec spec, ClusterView view) {
                 .toList();
     }
 
-    private int rank(HostView host) {
+    private int rank(HostView host, List<Placement> unfinished) {
         boolean inUse = view.membership().isPresent() ? hasMember(host) : host.owned();
-        return inUse ? 0 : 1;
+
+        return inUse || uses(unfinished, host.name()) ? 0 : 1;
     }
 
     private static boolean usable(HostView host) {

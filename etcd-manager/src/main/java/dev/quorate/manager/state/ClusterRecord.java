@@ -30,7 +30,7 @@ public record ClusterRecord(
     /// The latest replacement of the cluster's data, as it was asked for. Its progress is observed.
     ///
     /// @param command the command line after `quorate` that resumes it
-    /// @param revision the revision that was restored; 0 if it is unknown
+    /// @param revision the revision that was restored; 0 if it is unknown or not chosen yet
     /// @param served the first revision of the restored cluster; 0 if it is unknown
     /// @param previous the state that an undo returns to
     /// @param source for an undo or a quorum recovery, the state that it restores
@@ -82,6 +82,20 @@ public record ClusterRecord(
                     previous,
                     source,
                     Optional.of(difference),
+                    unfenced);
+        }
+
+        public InPlace withRevisions(long restored, long firstServed) {
+            return new InPlace(
+                    at,
+                    request,
+                    command,
+                    placements,
+                    restored,
+                    firstServed,
+                    previous,
+                    source,
+                    mismatch,
                     unfenced);
         }
 

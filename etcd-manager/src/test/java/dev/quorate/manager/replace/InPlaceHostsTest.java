@@ -22,7 +22,10 @@ class InPlaceHostsTest {
         assertThatThrownBy(() -> hosts.requireFenceable(false))
                 .hasMessageContaining("the host of c-3 (not in the spec)");
         hosts.requireFenceable(true);
-        assertThat(String.join("\n", hosts.notes(hosts.placements(List.of()))))
+        assertThat(
+                        String.join(
+                                "\n",
+                                hosts.notes(hosts.placements(List.of(), List.of()), List.of())))
                 .contains("cannot be stopped now: c-3", "until you stop them", "gets 2 of its 3");
     }
 
@@ -31,7 +34,7 @@ class InPlaceHostsTest {
         var shape = Shape.of(Condition.UNKNOWN, Condition.UNKNOWN, Condition.UNKNOWN);
         var hosts = new InPlaceHosts(shape.spec(3), shape.view());
 
-        assertThatThrownBy(() -> hosts.placements(List.of()))
+        assertThatThrownBy(() -> hosts.placements(List.of(), List.of()))
                 .hasMessageContaining("no host of the cluster is reachable and usable");
     }
 }

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.IntConsumer;
+import java.util.function.ObjIntConsumer;
 
 /// The hosts, the network and etcd of the cluster simulation, for tests that run the real services.
 /// Hosts are numbered from 1, in the order of the spec.
@@ -161,6 +162,14 @@ public final class ModelSite implements AutoCloseable {
                 .map(data -> image(data, data.size()));
     }
 
+    /// Returns what the logs in a host's quarantine lead to.
+    public List<MemberImage> quarantinedLogs(int host) {
+        return at(host).quarantined().stream()
+                .flatMap(each -> each.data().stream())
+                .map(data -> image(data, data.size()))
+                .toList();
+    }
+
     private MemberImage image(DataDir data, int entries) {
         Entry last = entries == 0 ? new Entry(0, 0, new Change.Noop()) : data.entry(entries);
         return new MemberImage(
@@ -211,6 +220,28 @@ public final class ModelSite implements AutoCloseable {
 
     public void kill(int host) {
         at(host).kill();
+    }
+
+    /// Kills a member, and returns the action that starts it again as systemd would. That has no
+    /// effect once the manager has started, quarantined or replaced the member.
+    public Runnable crash(int host) {
+        Machine machine = at(host);
+        Optional<DataDir> data = machine.process().map(Member::data);
+        machine.kill();
+        return () -> {
+            if (data.isPresent()
+                    && machine.up()
+                    && machine.process().isEmpty()
+                    && machine.data().equals(data)) {
+                machine.restart();
+            }
+        };
+    }
+
+    /// Suspends etcd on a host, as SIGSTOP does, and returns the action that lets it continue.
+    public Runnable freeze(int host) {
+        at(host).freeze();
+        return at(host)::thaw;
     }
 
     /// Lets the manager's next membership change take effect, but time out.
@@ -273,12 +304,28 @@ public final class ModelSite implements AutoCloseable {
 
     /// Separates a member from its peers, and returns the action that reconnects it.
     public Runnable cutFromPeers(int host) {
+        Runnable outgoing = cutOutgoing(host);
+        Runnable incoming = cutIncoming(host);
+        return () -> {
+            outgoing.run();
+            incoming.run();
+        };
+    }
+
+    /// Drops what a member sends to its peers, and returns the action that ends that.
+    public Runnable cutOutgoing(int host) {
+        return cutLinks((other, by) -> world.network().cutPeers(host - 1, other.index(), by));
+    }
+
+    /// Drops what its peers send to a member, and returns the action that ends that.
+    public Runnable cutIncoming(int host) {
+        return cutLinks((other, by) -> world.network().cutPeers(other.index(), host - 1, by));
+    }
+
+    private Runnable cutLinks(ObjIntConsumer<Machine> link) {
         IntConsumer cut =
                 by -> {
-                    for (Machine other : world.machines()) {
-                        world.network().cutPeers(host - 1, other.index(), by);
-                        world.network().cutPeers(other.index(), host - 1, by);
-                    }
+                    world.machines().forEach(other -> link.accept(other, by));
                     world.markActive();
                 };
         cut.accept(1);

@@ -19,6 +19,7 @@ import dev.quorate.manager.host.ssh.ExternalNode.Layout;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.KnownMembers;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.DataReplacement;
@@ -28,7 +29,9 @@ import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
+import dev.quorate.manager.replace.RunningMembers;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.external.EtcdNode;
@@ -53,6 +56,7 @@ import java.util.stream.Stream;
 /// The static pods or systemd units of an external cluster, as the target of a replacement. Each
 /// step ends on all nodes before the next one begins.
 public final class NodeDriver implements InPlaceDriver {
+    private static final String DEFAULT_CLIENT_URL = "http://localhost:2379";
     private static final Step STOP_API =
             new Step(
                     Phase.STOP,
@@ -108,6 +112,18 @@ public final class NodeDriver implements InPlaceDriver {
     @Override
     public DataReport report(ClusterView seen) throws IOException, InterruptedException {
         return nodes.report(seen);
+    }
+
+    @Override
+    public RunningMembers running(ClusterView seen) throws IOException, InterruptedException {
+        List<MemberId> responding = seen.answers().stream().map(Answered::member).toList();
+        var running = new ArrayList<RunningMembers.Member>();
+        for (EtcdNode node : nodes.running()) {
+            boolean responds = node.shell().memberId().filter(responding::contains).isPresent();
+            String url = node.clientUrls().stream().findFirst().orElse(DEFAULT_CLIENT_URL);
+            running.add(new RunningMembers.Member(node.name(), url, responds));
+        }
+        return new RunningMembers(nodes.hosts().size(), running);
     }
 
     @Override
@@ -193,10 +209,7 @@ public final class NodeDriver implements InPlaceDriver {
         var deadline = Deadline.after(options.timeout());
         switch (phase) {
             case STAGE -> {
-                if (nodes.rebuild().isPresent()) {
-                    lock.check();
-                    nodes.rebuild().get().apply();
-                }
+                prepareHosts(lock);
                 stage(request, source, lock);
             }
             case STOP -> {
@@ -236,6 +249,14 @@ public final class NodeDriver implements InPlaceDriver {
                                         api ? "API servers ready" : "members started"));
             }
             case VERIFY, DONE, LOST -> throw new IllegalArgumentException(phase.name());
+        }
+    }
+
+    @Override
+    public void prepareHosts(HeldLock lock) throws IOException, InterruptedException {
+        if (nodes.rebuild().isPresent()) {
+            lock.check();
+            nodes.rebuild().get().apply();
         }
     }
 

@@ -382,7 +382,7 @@ public record Nodes(
     }
 
     /// Returns the nodes on which etcd is running with its data.
-    public List<String> running() throws IOException, InterruptedException {
+    List<EtcdNode> running() throws IOException, InterruptedException {
         Set<EtcdNode> inUse = ConcurrentHashMap.newKeySet();
         FanOut.onAll(
                 usable,
@@ -391,7 +391,7 @@ public record Nodes(
                         inUse.add(node);
                     }
                 });
-        return usable.stream().filter(inUse::contains).map(EtcdNode::name).toList();
+        return usable.stream().filter(inUse::contains).toList();
     }
 
     /// Returns the stopped units that have their data, if a majority of the nodes have theirs. The

@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
@@ -15,7 +16,6 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.Capability;
@@ -154,41 +154,28 @@ record InPlaceCluster(
     /// @param from the source that the operator has named
     void requireNoQuorum(ClusterView view, Optional<String> from)
             throws IOException, InterruptedException {
-
-        if (QuorumStarter.hasQuorum(view)) {
-            var serving =
-                    view.members().stream()
-                            .filter(MemberView::healthy)
-                            .map(at -> at.member().name())
-                            .toList();
-            var others =
-                    nodes.stream()
-                            .flatMap(all -> all.usable().stream())
-                            .map(node -> node.member().name())
-                            .filter(name -> !serving.contains(name))
-                            .toList();
-            if (from.filter(others::contains).isEmpty()) {
-                throw refused(
-                        ErrorCode.NOT_APPLICABLE,
-                        "cluster \"%s\" has quorum, so there is nothing to recover",
-                        insteadOfRecovery(others));
+        if (!QuorumStarter.hasQuorum(view)) {
+            if (!options.overrides().contains(SafetyCheck.SILENT_MEMBERS)) {
+                driver.running(view).requireNoHiddenQuorum(handle.name(), view.endpointProblem());
             }
-        } else if (nodes.isPresent()) {
-            var running = nodes.get().running();
-            if (2 * running.size() > nodes.get().hosts().size()
-                    && view.answers().stream().map(Answered::member).distinct().count()
-                            < running.size()) {
-                throw ErrorCode.QUORUM_UNCONFIRMED.error(
-                        "cannot tell whether cluster \"%s\" has quorum: etcd is running on %s, but does not respond to this machine%s"
-                                .formatted(
-                                        handle.name(),
-                                        String.join(", ", running),
-                                        view.endpointProblem()),
-                        Subcommand.CLUSTER_STATUS
-                                .on(handle.name())
-                                .comment(
-                                        "then repair the connection, or stop etcd on those nodes"));
-            }
+            return;
+        }
+        var serving =
+                view.members().stream()
+                        .filter(MemberView::healthy)
+                        .map(at -> at.member().name())
+                        .toList();
+        var others =
+                nodes.stream()
+                        .flatMap(all -> all.usable().stream())
+                        .map(node -> node.member().name())
+                        .filter(name -> !serving.contains(name))
+                        .toList();
+        if (from.filter(others::contains).isEmpty()) {
+            throw refused(
+                    ErrorCode.NOT_APPLICABLE,
+                    "cluster \"%s\" has quorum, so there is nothing to recover",
+                    insteadOfRecovery(others));
         }
     }
 

@@ -39,6 +39,7 @@ import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.DiskSpaceCheck;
+import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
@@ -75,7 +76,15 @@ public final class InPlacePlanner implements Closeable {
     private final ClusterBinaries binaries;
     private final Stopwatch commandTime;
     private final Deque<Closeable> resources = new ArrayDeque<>();
+
+    /// The highest revision that this manager knew of when the command began. Later, the record has
+    /// the raised revision of this replacement.
+    private final long recordedRevision;
+
     private ClusterView view;
+
+    /// The highest revision that a member has reported to this command.
+    private long observedRevision;
 
     /// The options that all three commands share.
     ///
@@ -110,9 +119,33 @@ public final class InPlacePlanner implements Closeable {
 
     /// The inputs of a replacement that has not begun.
     ///
-    /// @param from the source that the operator has named
+    /// @param choice the sources that an undo or a quorum recovery has compared
+    /// @param discards empty if no known write is lost
     public record Work(
-            DataReplacement.Order order, RestoreService.Plan source, Optional<String> from) {
+            DataReplacement.Order order,
+            RestoreService.Plan source,
+            RecoverySourceSelector.Choice choice,
+            Optional<Discards> discards) {
+        /// Describes the acknowledged writes that are or may be lost.
+        List<String> losses() {
+            var losses = new ArrayList<String>();
+            discards.ifPresent(lost -> losses.add(lost.description()));
+            losses.addAll(choice.losses());
+            return losses;
+        }
+
+        /// Returns the outcome, if this is a quorum recovery.
+        Optional<InPlaceResult.Recovered> recovered() {
+            if (request().kind() != Request.Kind.RECOVERY) {
+                return Optional.empty();
+            }
+            return Optional.of(new InPlaceResult.Recovered(sourceName(), losses()));
+        }
+
+        String sourceName() {
+            return choice.selected().orElseThrow().name();
+        }
+
         Request request() {
             return order.request();
         }
@@ -157,18 +190,24 @@ public final class InPlacePlanner implements Closeable {
             ClusterRegistry registry,
             SourcePlanner sources,
             ClusterBinaries binaries,
-            Stopwatch commandTime) {
+            Stopwatch commandTime)
+            throws IOException {
         this.commandTime = commandTime;
         this.registry = registry;
         this.sources = sources;
         this.binaries = binaries;
         this.cluster = cluster;
+        this.observedRevision = cluster.view().revision();
         this.view = cluster.view();
+        Cluster handle = cluster.handle();
+        this.recordedRevision =
+                RelatedClusters.of(handle.managerState(), handle.name()).highestRevision();
     }
 
     /// Replaces the observation that plans are made from, after members were started or stopped.
     ClusterView observeAgain() throws IOException, InterruptedException {
         view = cluster.observe();
+        observedRevision = Math.max(observedRevision, view.revision());
         return view;
     }
 
@@ -197,7 +236,7 @@ public final class InPlacePlanner implements Closeable {
         InPlaceDriver.Layout layout = place(cluster.version());
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
-                sources.plan(cluster, point, layout, view, view.revision(), resources);
+                sources.plan(cluster, point, layout, view, highestRevision(), resources);
         String origin = Restorer.origin(restorePlan(source));
         var data =
                 new SelectedData(
@@ -243,10 +282,18 @@ public final class InPlacePlanner implements Closeable {
                 from);
     }
 
-    /// Compares the sources of an undo or a quorum recovery again.
-    InPlacePlan replan(Work confirmed) throws IOException, InterruptedException {
-        observeAgain();
-        return planFromBest(confirmed.request(), confirmed.from());
+    /// Compares the sources of an undo or a quorum recovery again, after their members were
+    /// stopped. The named source and the places of the new members stay as they were confirmed.
+    ///
+    /// @param stopped the report after the stop
+    Work compareSourcesAgain(Work confirmed, DataReport stopped)
+            throws IOException, InterruptedException {
+        // The scratch disk needs room for only one comparison.
+        releaseSources();
+        Previous state = cluster.handle().record().inPlace().orElseThrow().source().orElseThrow();
+        InPlaceDriver.Layout layout = confirmed.order().layout();
+        SelectedData data = selectBest(state, confirmed.choice().from(), stopped, layout);
+        return work(confirmed.request(), data, layout);
     }
 
     private InPlacePlan planFromBest(Request request, Optional<String> from)
@@ -259,7 +306,9 @@ public final class InPlacePlanner implements Closeable {
                 DataReplacementPlanner.source(cluster.record(), report, request)
                         .orElseThrow(this::neverRestored);
 
-        if (request.kind() == Request.Kind.RECOVERY) {
+        // The members of an unfinished replacement's source are superseded, whatever they serve.
+        if (request.kind() == Request.Kind.RECOVERY
+                && DataReplacementPlanner.mayHaveServed(cluster.record(), report)) {
             cluster.requireNoQuorum(view, from);
         }
         InPlaceDriver.Layout layout = place(cluster.version());
@@ -294,7 +343,7 @@ public final class InPlacePlanner implements Closeable {
                         point.target(),
                         layout,
                         view,
-                        Math.max(choice.highestRevision(), view.revision()),
+                        Math.max(choice.highestRevision(), highestRevision()),
                         resources);
         var origin =
                 new LineageOrigin(
@@ -390,29 +439,24 @@ public final class InPlacePlanner implements Closeable {
 
         notes.addAll(cluster.planFiles(Optional.of(dataTime(request, data))));
         if (cluster.restoring()) {
-            notes.add(unfinishedRestoreNote(report));
+            notes.add(unfinishedRestoreNote(request, report));
         } else if (repeatsLastRestore(request, data)) {
             notes.add(
                     "The same restore began at %s and has finished. This runs it again."
                             .formatted(Text.time(lastReplacement().at())));
         }
-        long revision = restore.point().revision();
-        long served = ((RevisionBump.To) restore.options().bump()).served();
-        long current = Math.max(view.revision(), backedUpRevision(cluster.handle()));
-        String command = cluster.options().resumeCommand();
+        Work work = work(request, data, layout);
         Duration planning = commandTime.elapsed();
         RestorePreview.Reachable preview = source.preview().plannedIn(planning);
-        var order =
-                new DataReplacement.Order(
-                        request, command, layout, data.origin(), revision, served);
+
         return new InPlacePlan(
                 record.name(),
                 false,
                 choice.sources(),
                 choice.selected().map(RecoverySource::name),
-                revision,
-                served,
-                Discards.of(record, request, revision, current, QuorumStarter.hasQuorum(view)),
+                work.order().revision(),
+                work.order().served(),
+                work.discards(),
                 choice.losses(),
                 layout.request().placements(),
                 layout.unreachable(),
@@ -421,7 +465,36 @@ public final class InPlacePlanner implements Closeable {
                 data.named().isPresent() ? Optional.of(preview) : Optional.empty(),
                 Optional.of(preview.estimate()),
                 planning,
-                Optional.of(new Work(order, source, choice.from())));
+                Optional.of(work));
+    }
+
+    private Work work(Request request, SelectedData data, InPlaceDriver.Layout layout)
+            throws IOException {
+        RestorePlan restore = restorePlan(data.source());
+        long revision = restore.point().revision();
+        long served = ((RevisionBump.To) restore.options().bump()).served();
+        String command = cluster.options().resumeCommand();
+        var order =
+                new DataReplacement.Order(
+                        request, command, layout, data.origin(), revision, served);
+        Optional<Discards> discards =
+                Discards.of(
+                        cluster.record(),
+                        request,
+                        revision,
+                        reachedRevision(),
+                        QuorumStarter.hasQuorum(view));
+        return new Work(order, data.source(), data.choice(), discards);
+    }
+
+    /// Returns the highest revision that the old members are known to have reached.
+    private long reachedRevision() throws IOException {
+        return Math.max(observedRevision, backedUpRevision(cluster.handle()));
+    }
+
+    /// Returns the highest revision that any client may have seen, also in a related cluster.
+    private long highestRevision() throws IOException {
+        return Math.max(recordedRevision, reachedRevision());
     }
 
     /// Returns when the restored data was current, or [Instant#EPOCH] if that is unknown.
@@ -438,10 +511,13 @@ public final class InPlacePlanner implements Closeable {
         return point.time().map(RevisionTime::notBefore).orElse(base.takenAt());
     }
 
-    private String unfinishedRestoreNote(DataReport report) {
+    private String unfinishedRestoreNote(Request request, DataReport report) {
         if (DataReplacementPlanner.mayHaveServed(cluster.record(), report)) {
             return "This replaces an unfinished restore. Its data is quarantined, and"
                     + " also backed up if its members have quorum.";
+        }
+        if (request.kind() != Request.Kind.RESTORE) {
+            return "This replaces an unfinished restore whose members have never served clients.";
         }
         return "This replaces an unfinished restore. Writes to the old members since"
                 + " it began are in no backup, but they are quarantined for an"
@@ -543,9 +619,13 @@ public final class InPlacePlanner implements Closeable {
     @Override
     public void close() throws IOException {
         try (var _ = cluster.driver()) {
-            while (!resources.isEmpty()) {
-                resources.pop().close();
-            }
+            releaseSources();
+        }
+    }
+
+    private void releaseSources() throws IOException {
+        while (!resources.isEmpty()) {
+            resources.pop().close();
         }
     }
 }

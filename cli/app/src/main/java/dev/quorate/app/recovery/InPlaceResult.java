@@ -4,6 +4,7 @@ import dev.quorate.Remedy;
 import dev.quorate.app.restore.PhaseTimes;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// The result of an in-place restore.
@@ -17,6 +18,7 @@ import java.util.Optional;
 ///   before the restore
 /// @param outageSeconds from stopping the first old member until clients could use the new ones;
 ///   empty if the outage may have begun earlier, or has not ended
+/// @param recovered present for a quorum recovery, unless it was resumed
 /// @param remaining the commands that the owner of an external cluster still has to run
 public record InPlaceResult(
         String cluster,
@@ -30,5 +32,13 @@ public record InPlaceResult(
         boolean matchesSource,
         Optional<String> savedBackup,
         Optional<Duration> outageSeconds,
+        Optional<Recovered> recovered,
         PhaseTimes seconds,
-        Remedy remaining) {}
+        Remedy remaining) {
+    /// The outcome of the comparison after the old members had stopped.
+    ///
+    /// @param source the name of the source that was restored
+    /// @param dataLoss describes the acknowledged writes that are or may be lost. It is empty only
+    ///   if the complete logs of a majority were read.
+    public record Recovered(String source, List<String> dataLoss) {}
+}

@@ -12,6 +12,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.recovery.InPlacePlanner.Work;
+import dev.quorate.app.rescue.SurvivorCopy;
 import dev.quorate.app.restore.PhaseTimes;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.catalog.Backup;
@@ -24,8 +25,9 @@ import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.DataReplacement;
+import dev.quorate.manager.replace.DataReplacementPlanner;
+import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.Phase;
-import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -38,7 +40,6 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
-import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.install.RestoreTool;
@@ -54,6 +55,7 @@ import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// Restores a cluster in place: it replaces the data of all members with the source of a confirmed
@@ -61,24 +63,33 @@ import java.util.concurrent.atomic.AtomicReference;
 /// has chosen.
 ///
 /// 1. Take the operation lock, and refuse if the record or the spec has changed since the plan.
-/// 2. If an unfinished restore has left the source's members running, stop them and compare the
-///    sources again. This applies only to an undo or a quorum recovery.
-/// 3. Build one snapshot file for the revision.
-/// 4. Stage the new data on the hosts, next to the old data. The old members keep serving.
-/// 5. If the cluster has quorum, hold a backup of its current state. Store the spec of the new
-///    members of a managed cluster.
-/// 6. Write the new incarnation, which identifies the new data, to the cluster record. **This is
-///    the point of no return.** It suspends automatic repair and archiving.
-/// 7. Stop the old members, quarantine their data, and move the staged data into place. Start the
+/// 2. Build one snapshot file for the revision.
+/// 3. Stage the new data on the hosts, next to the old data. The old members keep serving.
+/// 4. Check the plan against the hosts again. If the cluster has quorum, hold a backup of its
+///    current state. Store the spec of the new members of a managed cluster.
+/// 5. Write the new incarnation, which identifies the new data, to the cluster record. That
+///    suspends automatic repair and archiving. With the snapshot, **this is the point of no
+///    return.**
+/// 6. Stop the old members, quarantine their data, and move the staged data into place. Start the
 ///    new members, compare them with the snapshot, and return the cluster to service.
-/// 8. Back up the restored cluster, and mark the record active.
+/// 7. Back up the restored cluster, and mark the record active.
 ///
-/// A failure before step 6 leaves the old data in place. After step 6, nothing is rolled back: the
-/// same command resumes at the [Phase] that the hosts show, and `restore undo` is another restore,
-/// from the quarantined data or the held backup. The old data is never deleted. A backup that fails
-/// in step 5 or 8 is only a warning.
+/// A quorum recovery, and the undo of an unfinished restore, read members that can accept writes
+/// until they are stopped. So they take steps 4 and 5 without a snapshot, stop the old members, and
+/// compare the sources again. Steps 2 and 3 follow, and then the point of no return. After a
+/// failure in between, the same command compares the sources once more.
+///
+/// A failure before step 5 leaves the old data in place. After the point of no return, nothing is
+/// rolled back: the same command resumes at the [Phase] that the hosts show, and `restore undo` is
+/// another restore, from the quarantined data or the held backup. The old data is never deleted. A
+/// backup that fails in step 4 or 7 is only a warning.
 public final class InPlaceRun {
     private static final String HOLD_REASON = "the state before an in-place restore";
+    private static final String STAGING = "Preparing the data of the new members";
+
+    /// The refusals of a cluster that has or may have quorum again, and so has lost no data.
+    private static final Set<ErrorCode> QUORUM_IS_BACK =
+            Set.of(ErrorCode.NOT_APPLICABLE, ErrorCode.QUORUM_UNCONFIRMED);
 
     private final InPlacePlanner planner;
     private final InPlaceCluster cluster;
@@ -89,6 +100,7 @@ public final class InPlaceRun {
     private final ClusterBinaries binaries;
     private final RestoreTool tool;
     private final PhaseClock time;
+    private final SurvivorCopy survivorCopy;
 
     InPlaceRun(
             InPlacePlanner planner,
@@ -105,6 +117,7 @@ public final class InPlaceRun {
         this.binaries = binaries;
         this.tool = tool;
         this.time = new PhaseClock(handle.clock());
+        this.survivorCopy = new SurvivorCopy(handle.state());
     }
 
     /// Refuses a plan early that [#apply] would refuse only after it has prepared the data.
@@ -123,31 +136,134 @@ public final class InPlaceRun {
         EtcdBinaries etcd = binariesFor(confirmed);
         try (HeldLock lock = takeOperationLock();
                 var _ = progress.resumable();
+                survivorCopy;
                 var source = new ScratchSnapshot(handle, etcd, tool)) {
             requireUnchangedSincePlan();
             var replacement = new DataReplacement(handle.state(), cluster.driver(), source, lock);
-            boolean mayBeStopped = false;
             try {
+                Optional<InPlaceResult.Recovered> recovered = Optional.empty();
                 if (!confirmed.resumed()) {
-                    Work work = confirmed.work().orElseThrow();
-                    if (replacement.stopSource(work.request())) {
-                        mayBeStopped = true;
-                        work = compareSourcesAgain(work, confirmed.revision());
-                    }
-                    buildSnapshot(source, work);
-                    stageSaveAndCommit(replacement, source, work); // The point of no return.
+                    recovered =
+                            begin(replacement, source, confirmed.work().orElseThrow()).recovered();
                 }
-                mayBeStopped = true;
-                return complete(replacement, source, confirmed.planning());
-            } catch (OperatorException failed) {
-                throw explain(failed, source, mayBeStopped);
+                return complete(replacement, source, confirmed.planning(), recovered);
+            } catch (ClosedByInterruptException interrupted) {
+                throw interrupted;
+            } catch (OperatorException | IOException failed) {
+                boolean mayBeStopped =
+                        confirmed.resumed() || !handle.record().equals(cluster.record());
+                throw withSurvivorCopy(
+                        explain(Errors.toOperatorException(failed), source, mayBeStopped));
             }
         }
     }
 
+    /// Runs the steps up to the point of no return, and returns what is installed.
+    private Work begin(DataReplacement replacement, ScratchSnapshot source, Work confirmed)
+            throws IOException, InterruptedException {
+        if (DataReplacementPlanner.sourceMayChange(cluster.record(), confirmed.request())) {
+            return stopAndChoose(replacement, source, confirmed);
+        }
+        buildSnapshot(source, confirmed);
+        ProgressListener.Scope staging = progress.task(STAGING);
+        DataReplacement.Saver afterStaging =
+                (view, served) -> {
+                    staging.close();
+                    return beforeSuperseding(confirmed, replacement.lock(), view, served);
+                };
+        try {
+            replacement.begin(confirmed.order(), cluster::observe, afterStaging, handle.clock());
+        } finally {
+            staging.close();
+        }
+        return confirmed;
+    }
+
+    private Work stopAndChoose(DataReplacement replacement, ScratchSnapshot source, Work confirmed)
+            throws IOException, InterruptedException {
+        confirmed.choice().holdSelected(survivorCopy);
+        DataReplacement.Saver beforeStop =
+                (view, served) -> beforeSuperseding(confirmed, replacement.lock(), view, served);
+        DataReport stopped =
+                replacement.stopSource(
+                        confirmed.order(), planner::observeAgain, beforeStop, handle.clock());
+        time.end(Part.START);
+
+        Work chosen = planner.compareSourcesAgain(confirmed, stopped);
+        requireNoLess(chosen, confirmed);
+        survivorCopy.close();
+        announceChange(chosen, confirmed);
+        time.end(Part.FETCH);
+
+        buildSnapshot(source, chosen);
+        try (var _ = progress.task(STAGING)) {
+            storeNewSpec(chosen, replacement.lock());
+            replacement.commit(chosen.order());
+        }
+        time.end(Part.INSTALL);
+        return chosen;
+    }
+
+    /// The second comparison may restore more than the operator has confirmed, but never less.
+    private void requireNoLess(Work chosen, Work confirmed) {
+        List<String> unreadable = chosen.choice().unreadableSince(confirmed.choice());
+        String problem;
+        if (!unreadable.isEmpty() && !chosen.losses().isEmpty()) {
+            problem = "cannot read " + String.join("; ", unreadable);
+        } else if (chosen.order().revision() < confirmed.order().revision()) {
+            problem =
+                    "the best source has revision %d, and the plan had %d"
+                            .formatted(chosen.order().revision(), confirmed.order().revision());
+        } else if (confirmed.losses().isEmpty() && !chosen.losses().isEmpty()) {
+            problem = "writes may be lost, which the plan had ruled out";
+        } else if (!chosen.version().equals(confirmed.version())) {
+            problem = "the best source needs etcd " + chosen.version();
+        } else {
+            return;
+        }
+        throw ErrorCode.CONFLICT.error(
+                "the sources have changed since the plan: " + Text.printable(problem),
+                Remedy.repeat());
+    }
+
+    private void announceChange(Work chosen, Work confirmed) {
+        long added = chosen.order().revision() - confirmed.order().revision();
+        if (added > 0) {
+            progress.note(
+                    "Found %s since the plan; restoring revision %d from %s"
+                            .formatted(
+                                    Text.count(added, "new revision"),
+                                    chosen.order().revision(),
+                                    chosen.sourceName()));
+        }
+    }
+
+    /// Runs after the last observation before the record supersedes the old members.
+    ///
+    /// @param served false if the record's incarnation has no state of its own
+    /// @return the ID of the backup that has the current state
+    private Optional<String> beforeSuperseding(
+            Work work, HeldLock lock, ClusterView view, boolean served)
+            throws IOException, InterruptedException {
+        time.end(Part.INSTALL);
+        if (served && work.request().kind() == Request.Kind.RECOVERY) {
+            cluster.requireNoQuorum(view, work.choice().from());
+        }
+        Optional<String> saved = Optional.empty();
+        if (served && QuorumStarter.hasQuorum(view)) {
+            saved = saveCurrentState(view);
+        }
+        storeNewSpec(work, lock);
+        time.end(Part.BACKUP);
+        return saved;
+    }
+
     /// Runs the steps after the point of no return. Each of them may be repeated.
     private InPlaceResult complete(
-            DataReplacement replacement, ScratchSnapshot source, Duration planning)
+            DataReplacement replacement,
+            ScratchSnapshot source,
+            Duration planning,
+            Optional<InPlaceResult.Recovered> recovered)
             throws IOException, InterruptedException {
         ClusterRecord record = handle.record();
         InPlace committed = record.inPlace().orElseThrow();
@@ -160,7 +276,8 @@ public final class InPlaceRun {
         replacement.finish();
         time.end(Part.BACKUP);
         PhaseTimes times = PhaseTimes.of(planning, time.phases(), time.of(Part.BACKUP));
-        return result(record, view, source.verification(), untilServing, times, remaining);
+        return result(
+                record, view, source.verification(), untilServing, recovered, times, remaining);
     }
 
     private EtcdBinaries binariesFor(InPlacePlan plan) throws IOException, InterruptedException {
@@ -183,17 +300,6 @@ public final class InPlaceRun {
         }
     }
 
-    /// The members may have accepted writes until they were stopped. The new plan may restore more
-    /// than the operator has confirmed, but never less.
-    private Work compareSourcesAgain(Work confirmed, long confirmedRevision)
-            throws IOException, InterruptedException {
-        InPlacePlan plan = planner.replan(confirmed);
-        if (plan.revision() < confirmedRevision) {
-            throw DataReplacement.changed(handle.name());
-        }
-        return plan.work().orElseThrow();
-    }
-
     private void buildSnapshot(ScratchSnapshot source, Work work)
             throws IOException, InterruptedException {
 
@@ -209,42 +315,14 @@ public final class InPlaceRun {
         time.end(Part.REBUILD);
     }
 
-    /// [DataReplacement#begin] stages the data, calls back, and then writes the cluster record.
-    private void stageSaveAndCommit(DataReplacement replacement, ScratchSnapshot source, Work work)
-            throws IOException, InterruptedException {
-        ProgressListener.Scope staging = progress.task("Preparing the data of the new members");
-        DataReplacement.Saver beforeCommit =
-                (view, served) -> {
-                    staging.close();
-                    time.end(Part.INSTALL);
-                    if (work.request().kind() == Request.Kind.RECOVERY) {
-                        cluster.requireNoQuorum(view, work.from());
-                    }
-                    Optional<String> saved = Optional.empty();
-                    if (served && QuorumStarter.hasQuorum(view)) {
-                        saved = saveCurrentState(view);
-                    }
-                    if (handle.can(Capability.PROVISION)) {
-                        storeNewSpec(
-                                work.restore(), source.binaries().version(), replacement.lock());
-                    }
-                    time.end(Part.BACKUP);
-                    return saved;
-                };
-        try {
-            replacement.begin(work.order(), cluster::observe, beforeCommit, handle.clock());
-        } finally {
-            staging.close();
+    private void storeNewSpec(Work work, HeldLock lock) throws IOException, InterruptedException {
+        if (!(cluster.spec() instanceof ManagedSpec spec)) {
+            return;
         }
-    }
-
-    private void storeNewSpec(RestorePlan restore, EtcdVersion version, HeldLock lock)
-            throws IOException, InterruptedException {
-        ManagedSpec spec = cluster.spec().requireManaged();
-        Backup base = restore.point().chain().base();
+        Backup base = work.restore().point().chain().base();
         Restorer.keepAccess(handle, base.manifest(), handle.clock());
         lock.check();
-        registry.change(handle, spec.withVersion(version));
+        registry.change(handle, spec.withVersion(work.version()));
     }
 
     /// Runs the remaining phases, and returns the time until the cluster was back in service.
@@ -305,6 +383,7 @@ public final class InPlaceRun {
             ClusterView view,
             Optional<RestoreVerification> verified,
             Optional<Duration> untilServing,
+            Optional<InPlaceResult.Recovered> recovered,
             PhaseTimes times,
             Remedy remaining)
             throws IOException {
@@ -328,6 +407,7 @@ public final class InPlaceRun {
                 verified.filter(RestoreVerification::matchesSnapshot).isPresent(),
                 committed.previous().backup(),
                 wasDownBefore(committed.request()) ? Optional.empty() : untilServing,
+                recovered,
                 times,
                 remaining);
     }
@@ -354,6 +434,13 @@ public final class InPlaceRun {
             return InPlaceErrors.unfinished(failed, handle.record());
         }
         return cluster.withWrittenFiles(failed);
+    }
+
+    private OperatorException withSurvivorCopy(OperatorException failed) throws IOException {
+        if (QUORUM_IS_BACK.contains(failed.code())) {
+            return failed;
+        }
+        return failed.withRemedy(failed.remedy().or(survivorCopy.keep()));
     }
 
     /// A host that the cluster has left stays in the spec while it is reachable, because an undo

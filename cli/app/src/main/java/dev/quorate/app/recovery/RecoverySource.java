@@ -35,6 +35,9 @@ public record RecoverySource(
     /// The name of the source that consists of the backups and the archive.
     public static final String BACKUP = "backup";
 
+    /// The name of the source that combines the data of all members.
+    static final String COMBINED = "members";
+
     /// The target that restores a source, and the lineage that its data belongs to.
     public record Point(RestoreTarget target, LineageId lineage) {}
 
@@ -75,6 +78,11 @@ public record RecoverySource(
                 Optional.of(point),
                 notes,
                 losses);
+    }
+
+    /// Returns whether this is the data of one member.
+    boolean isMember() {
+        return !name.equals(BACKUP) && !name.equals(COMBINED);
     }
 
     RecoverySource withProblem(String text) {

@@ -11,6 +11,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.RecoverySource.Point;
+import dev.quorate.app.rescue.SurvivorCopy;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
@@ -29,6 +30,7 @@ import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,12 +51,12 @@ record RecoverySourceSelector(
     /// The sources that were compared.
     ///
     /// @param from the source that the operator has named
-    /// @param majority whether the sources together have every acknowledged write
+    /// @param complete whether the sources together have every acknowledged write
     record Choice(
             List<RecoverySource> sources,
             Optional<RecoverySource> selected,
             Optional<String> from,
-            boolean majority) {
+            boolean complete) {
         /// For a restore, whose source the operator has named.
         static final Choice NONE = new Choice(List.of(), Optional.empty(), Optional.empty(), false);
 
@@ -62,6 +64,36 @@ record RecoverySourceSelector(
             return sources.stream()
                     .flatMap(source -> source.revision().stream())
                     .reduce(0L, Math::max);
+        }
+
+        /// Describes each member that an earlier comparison could read, and this one cannot. It may
+        /// have accepted writes in between.
+        List<String> unreadableSince(Choice earlier) {
+            var unreadable = new ArrayList<String>();
+            for (RecoverySource before : earlier.sources()) {
+                if (!before.isMember() || before.revision().isEmpty()) {
+                    continue;
+                }
+                Optional<RecoverySource> now =
+                        sources.stream()
+                                .filter(each -> each.name().equals(before.name()))
+                                .findFirst();
+                if (now.flatMap(RecoverySource::revision).isEmpty()) {
+                    String cause =
+                            now.flatMap(RecoverySource::problem)
+                                    .orElse("its host does not show the data");
+                    unreadable.add("%s (%s)".formatted(before.name(), cause));
+                }
+            }
+            return unreadable;
+        }
+
+        /// Moves the selected snapshot to a holder, unless the backups are selected.
+        void holdSelected(SurvivorCopy holder) throws IOException {
+            RecoverySource source = selected.orElseThrow();
+            if (source.point().orElseThrow().target() instanceof RestoreTarget.File(Path file)) {
+                holder.hold(file, source.name(), source.revision().orElseThrow());
+            }
         }
 
         /// Describes what the selected source lacks.
@@ -109,7 +141,7 @@ record RecoverySourceSelector(
                 losses.add(
                         "Writes after revision %d were not backed up and are lost."
                                 .formatted(revision));
-            } else if (!majority || revision < highestRevision()) {
+            } else if (!complete || revision < highestRevision()) {
                 losses.add(
                         "Writes that never reached %s are lost, even if clients saw them acknowledged."
                                 .formatted(source.name()));
@@ -161,14 +193,14 @@ record RecoverySourceSelector(
                                     state.incarnation(), usual, backups.revision().orElse(0L)));
             sources.add(backups);
             var selected = SourceChoice.select(sources, from);
-            boolean losesNothing = selected.isPresent() && survivors.majority();
+            boolean losesNothing = selected.isPresent() && survivors.haveEveryWrite();
             if (stored.replaced().isPresent() && from.isEmpty() && !losesNothing) {
                 throw newerBackupsMayExist(stored.replaced().get());
             }
             if (selected.isEmpty()) {
                 throw noSource(sources, from);
             }
-            return new Choice(sources, selected, from, survivors.majority());
+            return new Choice(sources, selected, from, survivors.haveEveryWrite());
         }
     }
 
@@ -236,14 +268,11 @@ record RecoverySourceSelector(
 
     /// Marks a member that the daemon has found to differ. Its data can still be structurally
     /// intact.
-    static RecoverySource checked(
-            InPlaceCluster cluster, RecoverySource source, Optional<MemberId> id)
+    static RecoverySource checked(InPlaceCluster cluster, RecoverySource source, MemberId id)
             throws IOException {
         return DataComparison.file(cluster.handle().state())
                 .readIfValid()
-                .filter(last ->
-                        source.problem().isEmpty()
-                                && id.filter(last.differing()::contains).isPresent())
+                .filter(last -> source.problem().isEmpty() && last.differing().contains(id))
                 .map(last ->
                         source.withProblem(
                                 "differs from other members (HashKV at revision %d); used only with recover-quorum --from"

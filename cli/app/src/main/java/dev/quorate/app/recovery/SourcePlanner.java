@@ -9,7 +9,6 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.RestoreRates.BackupKind;
 import dev.quorate.restore.plan.RestoreTarget;
 
@@ -29,7 +28,7 @@ public record SourcePlanner(
     /// An observation of members without a leader ends when its probe and the retry have timed out.
     private static final Duration LEADERLESS_OBSERVATION = Duration.ofSeconds(7);
 
-    /// @param seen the highest revision that the members are known to have reached
+    /// @param seen the highest revision that clients may have seen
     /// @param resources receives what must stay open until the plan has been applied
     RestoreService.Plan plan(
             InPlaceCluster cluster,
@@ -51,16 +50,12 @@ public record SourcePlanner(
             resources.push(scope::close);
             service = restores.apply(scope);
         }
-        long highest =
-                Math.max(
-                        seen,
-                        RelatedClusters.of(cluster.handle().managerState(), name)
-                                .highestRevision());
+
         var destination =
                 new RestoreRequest.InPlace(
                         name,
                         layout.request().placements().size(),
-                        highest,
+                        seen,
                         overhead(cluster, layout, view),
                         view);
         return service.plan(

@@ -17,6 +17,7 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.replace.DataReport.Copy;
 import dev.quorate.manager.replace.DataReport.Data;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rescue.BackupComparison;
 import dev.quorate.restore.rescue.Rescue;
@@ -29,9 +30,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,9 +64,6 @@ final class Survivors implements Closeable {
                     ErrorCode.UNSAFE,
                     ErrorCode.UNSUPPORTED_VERSION);
 
-    /// The name of the source that combines the data of all members.
-    private static final String COMBINED = "members";
-
     private final InPlaceCluster cluster;
     private final Repositories repositories;
     private final ClusterBinaries binaries;
@@ -72,6 +72,7 @@ final class Survivors implements Closeable {
     private final List<RecoverySource> unusable = new ArrayList<>();
     private final boolean automatic;
     private boolean majority;
+    private boolean latestLogApplied;
     private long backedUp;
     private Optional<StoppedMember> backup = Optional.empty();
 
@@ -115,7 +116,9 @@ final class Survivors implements Closeable {
         } catch (IOException | OperatorException failed) {
             DurableFiles.deleteTree(directory);
             // Data without a log is reported as missing, but may have a database.
-            if (copy.data() == Data.MISSING
+            boolean emptyQuarantine =
+                    copy.quarantine().isPresent() && failed instanceof NoSuchFileException;
+            if ((copy.data() == Data.MISSING || emptyQuarantine)
                     && failed instanceof IOException
                     && !Thread.currentThread().isInterrupted()) {
                 throw new IOException("the data is missing", failed);
@@ -165,17 +168,10 @@ final class Survivors implements Closeable {
                 related.add(directory);
             }
         }
-        int members = ranked.isEmpty() ? 0 : ranked.getFirst().members().size();
+        // The logs of an external cluster can be from one that has started empty.
         majority =
-                // The logs of an external cluster can be from one that has started empty.
                 (automatic || cluster.handle().can(Capability.GUARD_HISTORY))
-                        && 2
-                                        * related.stream()
-                                                .filter(directory -> directory.log().complete())
-                                                .count()
-                                > (members > 0
-                                        ? members
-                                        : cluster.stored().desiredMembers().orElse(0));
+                        && hasMajority(related);
         var sources = new ArrayList<RecoverySource>();
         for (var directory : ranked) {
             var copy = copy(directory);
@@ -188,10 +184,10 @@ final class Survivors implements Closeable {
                     RecoverySourceSelector.checked(
                             cluster,
                             rescue(copy.member(), copy.host(), List.of(directory), last, lineage),
-                            copy.id()));
+                            idOf(directory)));
         }
-        if (!related.isEmpty()
-                && !sources.getFirst().verdict().equals(Optional.of(Verdict.EXACT))) {
+        latestLogApplied = !related.isEmpty() && isExact(sources.getFirst());
+        if (!related.isEmpty() && !latestLogApplied) {
             var lineage = lineage(incarnation).orElse(usual);
             var all = new ArrayList<>(related);
             if (sources.getFirst().verdict().filter(Verdict::consistent).isEmpty()) {
@@ -203,16 +199,52 @@ final class Survivors implements Closeable {
                 var location =
                         Text.count(related.size(), "host")
                                 + (all.size() > related.size() ? " and a backup" : "");
-                var combined = rescue(COMBINED, location, all, Long.MAX_VALUE, lineage);
+                var combined =
+                        rescue(RecoverySource.COMBINED, location, all, Long.MAX_VALUE, lineage);
                 for (var directory : related) {
-                    combined =
-                            RecoverySourceSelector.checked(cluster, combined, copy(directory).id());
+                    combined = RecoverySourceSelector.checked(cluster, combined, idOf(directory));
                 }
                 sources.add(combined);
+                latestLogApplied = isExact(combined);
             }
         }
         sources.addAll(unusable);
         return sources;
+    }
+
+    /// The log of a removed member does not count, because no later write has needed it.
+    ///
+    /// @param related the copies from one cluster, with the most recent log first
+    private boolean hasMajority(List<StoppedMember> related) throws IOException {
+        if (related.isEmpty()) {
+            return false;
+        }
+        Set<String> members = related.getFirst().members().keySet();
+        var complete = new HashSet<String>();
+        for (StoppedMember directory : related) {
+            if (directory.log().complete()) {
+                complete.add(Long.toHexString(directory.log().memberId()));
+            }
+        }
+        if (members.isEmpty()) {
+            // The database is too damaged to list the members.
+            int expected =
+                    cluster.stored()
+                            .desiredMembers()
+                            .orElse(cluster.stored().accessibleHosts().size());
+            return 2 * complete.size() > expected;
+        }
+        complete.retainAll(members);
+        return 2 * complete.size() > members.size();
+    }
+
+    private static boolean isExact(RecoverySource source) {
+        return source.verdict().equals(Optional.of(Verdict.EXACT));
+    }
+
+    /// Only the hosts of a managed cluster report the ID, and only intact data has it.
+    private MemberId idOf(StoppedMember directory) {
+        return copy(directory).id().orElse(new MemberId(directory.log().memberId()));
     }
 
     /// Downloads a backup as the database of one more member, so that the logs can continue it.
@@ -249,9 +281,11 @@ final class Survivors implements Closeable {
         return Objects.requireNonNull(copies.get(directory));
     }
 
-    /// Returns whether the logs of a majority were read. One of them has every acknowledged write.
-    boolean majority() {
-        return majority;
+    /// Returns whether a source has every write that was acknowledged before the copies were taken.
+    /// Among the complete logs of a majority, the most recent one has them all (Raft, section
+    /// 5.4.1).
+    boolean haveEveryWrite() {
+        return majority && latestLogApplied;
     }
 
     private RecoverySource rescue(

@@ -1,0 +1,53 @@
+package dev.quorate.manager.replace;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
+import dev.quorate.Subcommand;
+
+import java.util.List;
+
+/// The members whose etcd process is running, according to their hosts.
+///
+/// @param voters the number of all voters, running or not
+public record RunningMembers(int voters, List<Member> running) {
+    /// @param clientUrl the URL at which the member serves clients
+    /// @param responds whether the member has answered this machine
+    public record Member(String host, String clientUrl, boolean responds) {}
+
+    /// Refuses if the running members could have a quorum that this machine cannot see.
+    ///
+    /// @param problem why the first endpoint did not respond, after a colon; may be empty
+    public void requireNoHiddenQuorum(String cluster, String problem) {
+        List<Member> silent = running.stream().filter(member -> !member.responds()).toList();
+        if (2 * running.size() <= voters || silent.isEmpty()) {
+            return;
+        }
+        String hosts = String.join(", ", silent.stream().map(Member::host).toList());
+        throw ErrorCode.QUORUM_UNCONFIRMED.error(
+                "cannot tell whether cluster \"%s\" has quorum: etcd is running on %s, but does not respond to this machine%s"
+                        .formatted(cluster, hosts, problem),
+                diagnosis(cluster, silent.getFirst()));
+    }
+
+    /// The request needs no client certificate, because a process that hangs does not even reject
+    /// the handshake.
+    private static Remedy diagnosis(String cluster, Member silent) {
+        Remedy askLocally =
+                Remedy.shell("curl -ksS --max-time 5")
+                        .with(silent.clientUrl() + "/version")
+                        .comment("on host " + silent.host());
+        return askLocally
+                .then(
+                        Remedy.check(
+                                "after an answer or a certificate error, etcd works and may be"
+                                        + " serving clients; repair the path from this machine, and"
+                                        + " run:"))
+                .then(Subcommand.CLUSTER_STATUS.on(cluster))
+                .then(
+                        Remedy.check(
+                                "after a timeout, etcd hangs; to stop the members and recover from"
+                                        + " their data, run:"))
+                .then(Remedy.repeat().overriding(SafetyCheck.SILENT_MEMBERS));
+    }
+}

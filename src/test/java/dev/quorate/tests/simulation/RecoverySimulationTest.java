@@ -1,0 +1,70 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.simulation.TestTier;
+import dev.quorate.manager.simulation.Violation;
+import dev.quorate.tests.gameday.GameDay;
+import dev.quorate.tests.gameday.Scenario;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Gatherers;
+import java.util.stream.LongStream;
+
+/// Plays seeds of [RecoveryDay]. `-Dsimulation.recoveries=N` sets their number, and
+/// `-Dtests.seed=N` the first.
+@Tag("sampled")
+class RecoverySimulationTest {
+    @Test
+    void losesNoWriteThatASurvivorHasWhileFaultsBeginAndEnd() {
+        long first = TestTier.seed(1);
+        int count =
+                Integer.getInteger(
+                        "simulation.recoveries", TestTier.current().isThorough() ? 200 : 8);
+
+        List<String> failures =
+                LongStream.range(first, first + count)
+                        .boxed()
+                        .gather(
+                                Gatherers.mapConcurrent(
+                                        Runtime.getRuntime().availableProcessors(),
+                                        RecoverySimulationTest::failureOf))
+                        .flatMap(Optional::stream)
+                        .toList();
+
+        assertThat(failures).isEmpty();
+    }
+
+    /// `PlantedServiceBugsTest` relies on these seeds. In the first, members accept writes after
+    /// the plan. In the second, they serve behind a blocked client port.
+    @Test
+    void seedsWithAHiddenQuorumPass() {
+        assertThat(failureOf(13)).isEmpty();
+        assertThat(failureOf(23)).isEmpty();
+    }
+
+    /// Returns the first line of the failure, and saves its transcript.
+    private static Optional<String> failureOf(long seed) {
+        try (var deployment = new Deployment(seed)) {
+            Scenario setUp = Scenario.setUpOnly(seed % 2 == 0, seed % 3 == 0);
+            try (GameDay day = deployment.create(setUp)) {
+                new RecoveryDay(new Story(deployment, day), seed).play();
+                return Optional.empty();
+            } catch (Exception | AssertionError | Violation failed) {
+                return Optional.of(
+                        "%s, or replay with -Dtests.seed=%d -Dsimulation.recoveries=1"
+                                .formatted(
+                                        deployment.saveFailure("recovery-" + seed, setUp, failed),
+                                        seed));
+            }
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+}

@@ -1,0 +1,287 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.simulation.MemberImage;
+import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.simulation.RemedyJson;
+import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.Directories;
+import dev.quorate.tests.gameday.Site;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Tests what happens between the plan of a recovery and its point of no return.
+class RecoverySourceScenariosTest {
+    private static final String RECOVER = "dr recover-quorum";
+    private static final String OVERRIDE = " --override silent-members --reason checked";
+    private static final String NO_LOSS = "Data loss  none: the complete logs of a majority";
+    private static final Duration ELECTION_AND_WRITES = Duration.ofSeconds(10);
+
+    @Test
+    void blockedClientPortIsNotTakenForLostQuorum() throws IOException {
+        Story.play(story -> {
+            story.deployment.serving().forEach(story.deployment.site::cutFromManager);
+
+            CommandRun refused = story.run(RECOVER);
+
+            assertThat(refused.exitCode()).isNotZero();
+            assertThat(refused.err())
+                    .containsIgnoringWhitespaces(
+                            "etcd is running on h1, h2, h3, but does not respond",
+                            "Nothing was changed",
+                            "curl -ksS --max-time 5 https://127.0.0.1:2401/version",
+                            "--override silent-members --reason REASON");
+            assertThat(story.deployment.serving()).containsExactly(1, 2, 3);
+        });
+    }
+
+    @Test
+    void overrideLosesNoWriteOfMembersThatWereServing() throws IOException {
+        Story.play(story -> {
+            ModelSite site = story.deployment.site;
+            List<Runnable> repairs =
+                    story.deployment.serving().stream().map(site::cutFromManager).toList();
+            story.deployment.manager.atEachStep((command, prompt) -> {
+                if (prompt) {
+                    command.sleep(ELECTION_AND_WRITES);
+                }
+            });
+            // Without the path, the restored members cannot be verified.
+            assertThat(story.run(RECOVER + OVERRIDE).err())
+                    .contains("new revisions since the plan");
+            repairs.forEach(Runnable::run);
+            story.day.recover();
+
+            assertNothingLost(story);
+        });
+    }
+
+    @Test
+    void writesWhileThePromptWaitsAreRecovered() throws IOException {
+        Story.play(story -> {
+            ModelSite site = story.deployment.site;
+            List<Runnable> thaws = List.of(site.freeze(1), site.freeze(2));
+            story.deployment.pass(5);
+            int before = story.deployment.application.acknowledged().size();
+            atPrompt(
+                    story,
+                    command -> {
+                        thaws.forEach(Runnable::run);
+                        command.sleep(ELECTION_AND_WRITES);
+                        site.kill(1);
+                        site.kill(2);
+                    });
+
+            CommandRun recovery = story.run(RECOVER + OVERRIDE).expect(0);
+
+            assertThat(story.deployment.application.acknowledged()).hasSizeGreaterThan(before + 5);
+            assertNothingLost(story);
+            assertThat(recovery.err())
+                    .containsSubsequence("Data loss  none expected", "Stopped prod-3", NO_LOSS);
+        });
+    }
+
+    @Test
+    void undoOfAnUnfinishedRestoreHasTheWritesFromItsPrompt() throws IOException {
+        Story.play(story -> {
+            story.killAtCommit(story.backUp());
+            atPrompt(
+                    story,
+                    command -> {
+                        command.sleep(ELECTION_AND_WRITES);
+                        Site.HOSTS.forEach(story.deployment.site::kill);
+                    });
+
+            story.run("restore undo").expect(0);
+
+            assertNothingLost(story);
+        });
+    }
+
+    @Test
+    void quorumThatReturnsWhileThePromptWaitsIsLeftAlone() throws IOException {
+        Story.play(story -> {
+            ModelSite site = story.deployment.site;
+            List<Runnable> repairs = List.of(site.cutOutgoing(1), site.cutIncoming(2));
+            story.deployment.pass(5);
+            atPrompt(
+                    story,
+                    command -> {
+                        repairs.forEach(Runnable::run);
+                        command.sleep(ELECTION_AND_WRITES);
+                    });
+
+            assertThat(story.run(RECOVER).expect(6).err())
+                    .containsSubsequence(
+                            "Type the cluster name", "has quorum", "Nothing was changed");
+
+            story.expect("HEALTHY");
+            assertThat(story.deployment.home().resolve("clusters/prod/scratch")).isEmptyDirectory();
+        });
+    }
+
+    @Test
+    void specThatChangesWhileThePromptWaitsIsNotOverwritten() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Set<String> before = story.keys();
+            Path changed = story.spec(stored -> stored.withFlags(Map.of("max-txn-ops", "256")));
+            Path stored = story.deployment.home().resolve("clusters/prod/cluster.yaml");
+            atPrompt(story, _ -> Files.copy(changed, stored, StandardCopyOption.REPLACE_EXISTING));
+
+            assertThat(story.run(restore).err()).contains("changed after this plan was made");
+
+            assertThat(stored).content().contains("max-txn-ops");
+            assertThat(story.keys()).containsAll(before);
+        });
+    }
+
+    @Test
+    void memberWhoseHashDiffersIsUsedOnlyOnRequest() throws IOException {
+        Story.play(story -> {
+            story.deployment.wrongHashOn = 3;
+            story.deployment.manager.startDaemon();
+            story.deployment.manager.daemon().orElseThrow().compareData();
+            story.deployment.pass(10);
+            story.deployment.manager.killDaemon();
+            story.deployment.wrongHashOn = 0;
+            story.deployment.pass(5);
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+            assertThat(story.run(RECOVER + " --from prod-3 --dry-run").expect(0).err())
+                    .contains("from prod-3");
+
+            CommandRun recovery = story.run(RECOVER + " -o json").expect(0);
+
+            assertThat(recovery.err()).containsPattern("prod-3 .* differs from other members");
+            assertThat(recovery.json().at("/recovered/source").asString()).isEqualTo("backup");
+        });
+    }
+
+    @Test
+    void failureAfterTheStopIsContinuedFromStatusOnTheSameHosts() throws IOException {
+        Story.play(story -> {
+            // The first hosts of the spec become spares.
+            story.run("member replace prod-1 --with h5").expect(0);
+            story.deployment.pass(6);
+            story.deployment.wipe(2, false);
+            story.deployment.wipe(3, false);
+            atPrompt(
+                    story,
+                    _ ->
+                            story.deployment.copiedData =
+                                    (_, _) -> {
+                                        throw new IOException("Connection reset");
+                                    });
+
+            assertThat(story.run(RECOVER).err())
+                    .containsIgnoringWhitespaces(
+                            "cannot read prod-4 (Connection reset)", "has not finished");
+
+            story.deployment.copiedData = (_, _) -> {};
+            assertThat(Site.HOSTS).noneMatch(story.deployment.site::runs);
+            assertThat(RemedyJson.text(story.run("cluster status -o json").json().path("next")))
+                    .startsWith("quorate dr recover-quorum -c prod")
+                    .contains("compares the sources again");
+            story.day.recover();
+            assertThat(story.deployment.serving()).containsExactly(2, 3, 5);
+            assertNothingLost(story);
+        });
+    }
+
+    @Test
+    void copyOfASurvivorThatFailsWhileThePromptWaitsIsKept() throws IOException {
+        Story.play(story -> {
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+            atPrompt(story, _ -> story.deployment.wipe(3, false));
+
+            CommandRun failed = story.run(RECOVER);
+
+            assertThat(failed.err())
+                    .containsIgnoringWhitespaces(
+                            "the sources have changed since the plan: cannot read prod-3");
+            Matcher restore =
+                    Pattern.compile("quorate (restore run .*--from-file .*?)  #")
+                            .matcher(failed.err());
+            assertThat(restore.find()).isTrue();
+            story.day.run(List.of(restore.group(1).split(" "))).expect(0);
+            assertNothingLost(story);
+        });
+    }
+
+    @Test
+    void logOfAnotherMemberDoesNotCompleteAMajority() throws IOException {
+        Story.play(story -> {
+            story.deployment.wipe(1, false);
+            story.deployment.site.cutFromPeers(2);
+            story.deployment.pass(5);
+            assertThat(story.run(RECOVER + " --dry-run").expect(0).err()).contains("none expected");
+            MemberImage own = story.deployment.site.logged(2, Optional.empty()).orElseThrow();
+            var removed =
+                    new MemberImage(
+                            own.clusterId(),
+                            0x1234,
+                            own.term(),
+                            own.index(),
+                            own.members(),
+                            own.minorVersion(),
+                            own.keys());
+            story.deployment.copiedData =
+                    (host, member) -> {
+                        if (host.equals("h2")) {
+                            Directories.delete(member);
+                            MemberFiles.write(removed, member);
+                        }
+                    };
+
+            assertThat(story.run(RECOVER + " --dry-run").expect(0).err())
+                    .contains("Writes that never reached");
+        });
+    }
+
+    @Test
+    void latestLogThatCannotBeAppliedIsReportedAsLoss() throws IOException {
+        Story.play(story -> {
+            story.deployment.site.cutFromPeers(2);
+            story.deployment.pass(10);
+            story.deployment.wipe(1, false);
+            story.deployment.copiedData =
+                    (host, member) -> {
+                        if (host.equals("h3")) {
+                            MemberFiles.overwritePages(member);
+                        }
+                    };
+
+            assertThat(story.run(RECOVER + " --dry-run").expect(0).err())
+                    .contains("Writes that never reached");
+        });
+    }
+
+    private static void atPrompt(Story story, ModelManager.Mishap event) {
+        story.deployment.manager.atEachStep((command, prompt) -> {
+            if (prompt) {
+                story.deployment.manager.atEachStep((_, _) -> {});
+                event.strike(command);
+            }
+        });
+    }
+
+    private static void assertNothingLost(Story story) {
+        story.deployment.pass(1);
+        assertThat(story.keys()).containsAll(story.deployment.application.acknowledged().keySet());
+    }
+}
