@@ -164,7 +164,7 @@ class ServerRecoveryIT {
             run("host trust --yes -f " + file).expect(0);
             assertThat(run(recover).expect(0).err())
                     .containsPattern("prod-\\d +h\\d +\\d+ +exact +selected")
-                    .contains("Data loss  none known");
+                    .contains("Data loss  none: the complete logs");
 
             writer.verifyAllPresent(cluster);
             var status = cluster.status();

@@ -45,7 +45,7 @@ class RecoverySimulationTest {
     /// the plan. In the second, they serve behind a blocked client port.
     @Test
     void seedsWithAHiddenQuorumPass() {
-        assertThat(failureOf(13)).isEmpty();
+        assertThat(failureOf(28)).isEmpty();
         assertThat(failureOf(23)).isEmpty();
     }
 

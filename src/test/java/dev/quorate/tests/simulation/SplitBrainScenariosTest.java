@@ -146,10 +146,11 @@ class SplitBrainScenariosTest {
     @Test
     void findsWritesWhoseRevisionsTheSourceUsedForOtherRequests() throws IOException {
         Story.play(story -> {
+            MemberImage image = story.deployment.site.applied(3).orElseThrow();
             story.deployment.copiedData =
                     (host, member) -> {
                         if (host.equals("h3")) {
-                            addUncommittedWrites(story, member);
+                            addUncommittedWrites(image, member);
                         }
                     };
             PartitionDay day = split(story);
@@ -163,13 +164,12 @@ class SplitBrainScenariosTest {
 
     /// Makes a copy look like that of an isolated leader, which is at a higher revision than the
     /// majority.
-    private static void addUncommittedWrites(Story story, Path member) throws IOException {
+    private static void addUncommittedWrites(MemberImage image, Path member) throws IOException {
         Keyspace keys = MemberFiles.read(member.resolve("snap/db"));
         int added = 500;
         for (int i = 1; i <= added; i++) {
             keys.writes().put(keys.revision() + i, 1_000_000 + i);
         }
-        MemberImage image = story.deployment.site.applied(3).orElseThrow();
         Directories.delete(member);
         MemberFiles.write(
                 new MemberImage(

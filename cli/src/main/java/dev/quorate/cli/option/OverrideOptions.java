@@ -19,14 +19,14 @@ public final class OverrideOptions {
             names = "--override",
             paramLabel = "CHECK",
             description =
-                    "Override a safety check. Repeatable. For stop, restart and upgrade,"
-                        + " quorum-margin allows the cluster to lose quorum. For destroy and"
-                        + " in-place restores, unreachable-hosts leaves lost hosts as they are, and"
-                        + " risks a split brain if they still serve clients. For member remove, it"
-                        + " removes a member that Quorate cannot stop. For restore keys,"
-                        + " kubernetes-keys writes the keys of Kubernetes objects. For rotate-ca,"
-                        + " outdated-escrow continues without the store. For take-over and"
-                        + " recover-manager, newer-settings goes back to older settings.")
+                    "Override a safety check; repeatable. A refusal names its check: quorum-margin"
+                        + " (allow the loss of quorum), unreachable-hosts (leave lost hosts as they"
+                        + " are; risks a split brain if they still serve clients), silent-members"
+                        + " (stop members that run but do not respond), v2-keys (leave keys of the"
+                        + " v2 store behind), preflight (stop a member despite a known fault),"
+                        + " kubernetes-keys (write the keys of Kubernetes objects), outdated-escrow"
+                        + " (rotate CAs without the store) or newer-settings (go back to older"
+                        + " settings).")
     private List<String> checks = List.of();
 
     @Option(

@@ -236,7 +236,8 @@ public final class InPlacePlanner implements Closeable {
         InPlaceDriver.Layout layout = place(cluster.version());
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
-                sources.plan(cluster, point, layout, view, highestRevision(), resources);
+                sources.plan(
+                        cluster, point, layout, view, highestRevision(), Duration.ZERO, resources);
         String origin = Restorer.origin(restorePlan(source));
         var data =
                 new SelectedData(
@@ -292,7 +293,8 @@ public final class InPlacePlanner implements Closeable {
         releaseSources();
         Previous state = cluster.handle().record().inPlace().orElseThrow().source().orElseThrow();
         InPlaceDriver.Layout layout = confirmed.order().layout();
-        SelectedData data = selectBest(state, confirmed.choice().from(), stopped, layout);
+        SelectedData data =
+                selectBest(confirmed.request(), state, confirmed.choice().from(), stopped, layout);
         return work(confirmed.request(), data, layout);
     }
 
@@ -312,7 +314,7 @@ public final class InPlacePlanner implements Closeable {
             cluster.requireNoQuorum(view, from);
         }
         InPlaceDriver.Layout layout = place(cluster.version());
-        SelectedData data = selectBest(state, from, report, layout);
+        SelectedData data = selectBest(request, state, from, report, layout);
         return plan(request, data, report, layout);
     }
 
@@ -326,17 +328,23 @@ public final class InPlacePlanner implements Closeable {
     }
 
     private SelectedData selectBest(
-            Previous state, Optional<String> from, DataReport report, InPlaceDriver.Layout layout)
+            Request request,
+            Previous state,
+            Optional<String> from,
+            DataReport report,
+            InPlaceDriver.Layout layout)
             throws IOException, InterruptedException {
         var work =
                 new TemporaryDirectory(
                         ScratchDirectory.at(cluster.handle().state().scratch()).newFile());
         resources.push(work::close);
+        Stopwatch comparing = Stopwatch.start(cluster.handle().clock());
         RecoverySourceSelector.Choice choice =
                 new RecoverySourceSelector(cluster, sources.repositories(), binaries, state, work)
                         .choose(report, view, from);
         RecoverySource selected = choice.selected().orElseThrow();
         RecoverySource.Point point = selected.point().orElseThrow();
+        boolean again = DataReplacementPlanner.sourceMayChange(cluster.record(), request);
         RestoreService.Plan source =
                 sources.plan(
                         cluster,
@@ -344,6 +352,7 @@ public final class InPlacePlanner implements Closeable {
                         layout,
                         view,
                         Math.max(choice.highestRevision(), highestRevision()),
+                        again ? comparing.elapsed() : Duration.ZERO,
                         resources);
         var origin =
                 new LineageOrigin(

@@ -193,7 +193,7 @@ public final class InPlaceRun {
         requireNoLess(chosen, confirmed);
         survivorCopy.close();
         announceChange(chosen, confirmed);
-        time.end(Part.FETCH);
+        time.end(Part.INSTALL);
 
         buildSnapshot(source, chosen);
         try (var _ = progress.task(STAGING)) {

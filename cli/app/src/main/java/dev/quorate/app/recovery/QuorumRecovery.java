@@ -15,20 +15,21 @@ import java.util.Optional;
 /// 2. If an unfinished restore can be resumed, plan that instead of steps 3 to 5, because it loses
 ///    nothing more.
 /// 3. Refuse if the cluster has quorum or may have it ([InPlaceCluster#requireNoQuorum]), or if a
-///    member cannot be stopped. The operator can override the latter for unreachable hosts.
+///    member cannot be stopped. The operator can override silent members and unreachable hosts.
 /// 4. Copy the data of each surviving member to this machine, and rescue a snapshot from each copy
 ///    ([Survivors]). Find the last revision in the backups and the archive
 ///    ([RecoverySourceSelector]).
 /// 5. Select the source that the operator has named, or else the one without a known problem that
 ///    has the highest revision. At the same revision, a member is preferred to the backups.
-/// 6. After the operator has confirmed the plan, [InPlaceRun] restores that source on all members,
-///    including the survivors. Their old data is quarantined. Writes that the source lacks are
-///    lost.
+/// 6. After the operator has confirmed the plan, check again that quorum has not returned. Stop the
+///    old members, and repeat steps 4 and 5, because they may have accepted more writes.
+/// 7. Restore that source on all members, including the survivors. Their old data is quarantined.
+///    Writes that the source lacks are lost.
 ///
-/// This class runs step 1, and [InPlacePlanner] steps 2 to 5. They replace no data. **The point of
-/// no return** is in step 6: the run stages the data, checks again that quorum has not returned,
-/// and then writes the new incarnation to the cluster record. After that write, the same command
-/// resumes the recovery.
+/// This class runs step 1, [InPlacePlanner] steps 2 to 5, and [InPlaceRun] the rest. **The point of
+/// no return** is in step 7, when the cluster record has the chosen revision and its snapshot is
+/// kept. After that, the same command resumes the recovery. After a failure in step 6, it starts
+/// over with step 4.
 public final class QuorumRecovery {
     private final InPlacePlanner planner;
     private final InPlaceCluster cluster;

@@ -29,6 +29,7 @@ public record SourcePlanner(
     private static final Duration LEADERLESS_OBSERVATION = Duration.ofSeconds(7);
 
     /// @param seen the highest revision that clients may have seen
+    /// @param comparison how long the sources take to compare again after the stop
     /// @param resources receives what must stay open until the plan has been applied
     RestoreService.Plan plan(
             InPlaceCluster cluster,
@@ -36,6 +37,7 @@ public record SourcePlanner(
             InPlaceDriver.Layout layout,
             ClusterView view,
             long seen,
+            Duration comparison,
             Deque<Closeable> resources)
             throws IOException, InterruptedException {
         var options = cluster.options();
@@ -56,7 +58,7 @@ public record SourcePlanner(
                         name,
                         layout.request().placements().size(),
                         seen,
-                        overhead(cluster, layout, view),
+                        overhead(cluster, layout, view, comparison),
                         view);
         return service.plan(
                 new RestoreRequest(
@@ -66,7 +68,10 @@ public record SourcePlanner(
     }
 
     private static RestoreRequest.Overhead overhead(
-            InPlaceCluster cluster, InPlaceDriver.Layout layout, ClusterView view) {
+            InPlaceCluster cluster,
+            InPlaceDriver.Layout layout,
+            ClusterView view,
+            Duration comparison) {
         long uploads =
                 layout.request().placements().stream()
                         .filter(member ->
@@ -82,10 +87,11 @@ public record SourcePlanner(
                         : BackupKind.SNAPSHOT;
         if (!QuorumStarter.hasQuorum(view)) {
             Duration check = view.answers().isEmpty() ? Duration.ZERO : LEADERLESS_OBSERVATION;
-            return new RestoreRequest.Overhead(uploads, check, restart, BackupKind.NONE, after);
+            return new RestoreRequest.Overhead(
+                    uploads, check.plus(comparison), restart, BackupKind.NONE, after);
         }
 
         return new RestoreRequest.Overhead(
-                uploads, Duration.ZERO, restart, BackupKind.SNAPSHOT, after);
+                uploads, comparison, restart, BackupKind.SNAPSHOT, after);
     }
 }
