@@ -3,13 +3,17 @@ package dev.quorate.tests.systemd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.app.wiring.Ports;
 import dev.quorate.tests.fixture.AdoptedRelease;
 import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.hosts.SystemdEtcd;
 import dev.quorate.tests.hosts.SystemdEtcd.Style;
+import dev.quorate.tests.hosts.TestHost;
 
 import org.junit.jupiter.api.Test;
 
+import java.time.InstantSource;
 import java.util.List;
 
 /// Recovers the quorum of adopted clusters whose members are systemd units.
@@ -43,6 +47,42 @@ class SystemdRecoveryIT extends SystemdScenario {
         node(1).succeed("rm -r /var/lib/store/main /srv/log");
         assertThat(run(RECOVER).expect(0).err()).contains("from backup");
         assertServes("only on the members", 1, 2, 3);
+    }
+
+    @Test
+    void recoversWritesThatFrozenMembersAcceptWhileThePromptWaits() throws Exception {
+        start(Style.DEBIAN, "3.4.23");
+        put(1, "before");
+        List<TestHost> frozen = List.of(node(1), node(2));
+        frozen.forEach(node -> node.succeed("systemctl kill -s STOP etcd"));
+        CommandRun refused = run(RECOVER);
+        refused.expectRefusal(6, "etcd is running on h1, h2, but", "--override silent-members");
+        String check = refused.err().replaceFirst("(?s).*(curl .*?)  # on host h1.*", "$1");
+        assertThat(node(1).run(check).exitCode())
+                .as("curl's exit code for a timeout")
+                .isEqualTo(28);
+        Runnable thawWriteAndKill =
+                () -> {
+                    frozen.forEach(node -> node.succeed("systemctl kill -s CONT etcd"));
+                    put(1, "while the prompt waits");
+                    node(1).succeed(check);
+                    frozen.forEach(node ->
+                            node.succeed("systemctl kill -s KILL etcd; systemctl stop etcd"));
+                };
+
+        CommandRun recovery =
+                new InProcessCli(
+                                quorate.stateRoot(), InstantSource.system(), AdoptedRelease.OFFLINE)
+                        .confirming(
+                                all -> Ports.system(all, InstantSource.system()),
+                                "prod",
+                                thawWriteAndKill,
+                                "dr recover-quorum -c prod --override silent-members --reason hung"
+                                        .split(" "));
+
+        assertThat(recovery.expect(0).err())
+                .contains("1 new revision since the plan", "Data loss  none: ");
+        assertServes("while the prompt waits", 1, 2, 3);
     }
 
     @Test
