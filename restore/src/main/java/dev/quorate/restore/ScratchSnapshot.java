@@ -14,7 +14,6 @@ import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Intent;
-import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -113,15 +112,15 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     }
 
     @Override
-    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+    public Path prepare(String member, NewCluster formed, Path near)
             throws IOException, InterruptedException {
-        return tool().prepare(member, peers, incarnation, near);
+        return tool().prepare(member, formed, near);
     }
 
     @Override
-    public List<Path> prepareAll(List<Target> targets, List<Peer> peers, String incarnation)
+    public List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
-        return tool().prepareAll(targets, peers, incarnation);
+        return tool().prepareAll(targets, formed);
     }
 
     @Override

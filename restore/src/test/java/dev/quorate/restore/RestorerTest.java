@@ -13,7 +13,6 @@ import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
-import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -59,7 +58,7 @@ class RestorerTest {
     /// A fake restore tool that only records cleanups.
     private record Forgetting(List<String> forgotten) implements RestoredData {
         @Override
-        public Path prepare(String member, List<Peer> peers, String incarnation, Path near) {
+        public Path prepare(String member, NewCluster formed, Path near) {
             throw new AssertionError("must not be called for " + member);
         }
 

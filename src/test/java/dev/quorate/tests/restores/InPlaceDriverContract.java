@@ -163,7 +163,10 @@ public abstract class InPlaceDriverContract {
             var old = cluster.record().incarnation();
             var incarnation =
                     Incarnations.after(
-                            old, services.clusters().registry().incarnation("prod"), Instant.now());
+                            old,
+                            services.clusters().registry().incarnation("prod"),
+                            Instant.now(),
+                            0);
             var request =
                     target.plan(
                                     incarnation,

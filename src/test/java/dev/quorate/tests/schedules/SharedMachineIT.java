@@ -18,6 +18,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -267,7 +268,7 @@ class SharedMachineIT {
         var peers = List.of(new Peer("m", "https://127.0.0.1:2380"));
         try (var _ = Volume.empty(disk, DISK_BYTES)) {
             assertThatExceptionOfType(OperatorException.class)
-                    .isThrownBy(() -> restore.prepare("m", peers, "run", disk))
+                    .isThrownBy(() -> restore.prepare("m", new NewCluster(peers, "run"), disk))
                     .withMessageContaining("free, and 100");
             assertThat(disk).isEmptyDirectory();
         }

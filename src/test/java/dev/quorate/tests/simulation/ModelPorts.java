@@ -14,7 +14,6 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.ClusterConnector;
-import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.simulation.Keyspace;
@@ -31,7 +30,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -186,15 +184,15 @@ final class ModelPorts {
         }
 
         @Override
-        public Path prepare(String member, List<PlanStep.Peer> peers, String incarnation, Path near)
-                throws IOException {
+        public Path prepare(String member, NewCluster formed, Path near) throws IOException {
             program.beforeEffect();
             Keyspace keys = MemberFiles.read(snapshot);
             if (deployment.restoreToolLosesKey) {
                 keys.writes().pollFirstEntry();
             }
             Path directory = near.resolve(member);
-            deployment.site.prepare(directory.resolve("member"), member, peers, incarnation, keys);
+            deployment.site.prepare(
+                    directory.resolve("member"), member, formed.peers(), formed.token(), keys);
             return directory;
         }
 

@@ -6,8 +6,10 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.fixture.AdoptedRelease;
+import dev.quorate.tests.fixture.TestCache;
 import dev.quorate.tests.hosts.SystemdEtcd;
 import dev.quorate.tests.hosts.SystemdEtcd.Style;
+import dev.quorate.tests.hosts.TestHost;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,9 +21,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /// Restores adopted clusters whose members are systemd units.
 class SystemdRestoreIT extends SystemdScenario {
+    private static final String PATRONI_VERSION = "4.1.6";
     private static final String OWNERS_FILES =
             "find /etc /lib/systemd/system -path '*etcd*' -o -path '*store@*' -o -name main.yaml |"
                     + " sort | xargs stat -c '%n %s %a' | grep -v '.d '; cat /etc/default/etcd"
@@ -55,6 +59,7 @@ class SystemdRestoreIT extends SystemdScenario {
         put(1, "good");
         run("backup now -c prod").expect(0);
         long discarded = put(1, "bad");
+        long oldTerm = term();
         // etcdctl exits if its member has no leader. A real client resumes at its next revision.
         var watch = etcd.etcdctl(node(3)) + "watch config --rev " + (discarded + 1);
         node(3).succeed(
@@ -84,8 +89,12 @@ class SystemdRestoreIT extends SystemdScenario {
                 .until(() -> node(3).succeed("journalctl -u watcher").contains("compacted"));
         assertThat(put(1, "restored")).isGreaterThan(discarded);
 
+        long restoredTerm = term();
+        assertThat(restoredTerm).isGreaterThan(oldTerm);
+
         run(UNDO).expect(0);
         assertServes("bad", 1, 2, 3);
+        assertThat(term()).isGreaterThan(restoredTerm);
         assertThat(run("cluster status prod").expect(0).toString())
                 .doesNotContain("outside Quorate");
     }
@@ -95,7 +104,9 @@ class SystemdRestoreIT extends SystemdScenario {
     void patroniContinuesAfterARestore() throws Exception {
         start(Style.DEBIAN, "3.4.23");
         var database = node(1);
-        database.installPackages("patroni", "python3-etcd", "postgresql");
+        installPatroni(database);
+        // Patroni ignores a member whose term is lower than one that it has seen.
+        await("a high term").atMost(DEADLINE).until(() -> electAgain() >= 10);
         SystemdEtcd.append(
                 database,
                 "/etc/patroni/config.yml",
@@ -122,6 +133,7 @@ class SystemdRestoreIT extends SystemdScenario {
                 .atMost(DEADLINE)
                 .until(() -> database.run(leads.formatted(99)).exitCode() == 0);
         var process = database.succeed("systemctl show -p MainPID patroni");
+        assertThat(database.succeed("curl -s 127.0.0.1:8008/patroni")).contains(PATRONI_VERSION);
 
         run(LATEST).expect(0);
 
@@ -234,6 +246,52 @@ class SystemdRestoreIT extends SystemdScenario {
                                 .orElseThrow()
                                 .replace("next:", ""));
         assertServes("written after the start", 1, 2, 3);
+    }
+
+    /// Debian's package provides the unit and the libraries, but its Patroni does not check the
+    /// term.
+    private static void installPatroni(TestHost node) throws IOException, InterruptedException {
+        node.installPackages("patroni", "python3-etcd", "postgresql");
+        Process pip =
+                new ProcessBuilder(
+                                "sh",
+                                "-c",
+                                "python3 -m venv \"$0\" && \"$0/bin/pip\" install --no-deps"
+                                        + " --only-binary :all: --target \"$1\" \"$2\"",
+                                TestCache.directory("pip").toString(),
+                                node.varLib("patroni-release").toString(),
+                                "patroni==" + PATRONI_VERSION)
+                        .redirectErrorStream(true)
+                        .start();
+        String output = pip.inputReader().readAllAsString();
+        assertThat(pip.waitFor()).as(output).isZero();
+        SystemdEtcd.append(
+                node,
+                "/etc/systemd/system/patroni.service.d/release.conf",
+                """
+                [Service]
+                Environment=PYTHONPATH=/var/lib/patroni-release
+                ExecStart=
+                ExecStart=/usr/bin/python3 -m patroni /etc/patroni/config.yml
+                """);
+        node.succeed("chmod -R a+rX /var/lib/patroni-release; systemctl daemon-reload");
+    }
+
+    /// Makes each member the leader in turn, and returns the Raft term.
+    private long electAgain() {
+        String endpoints =
+                etcd.nodes().stream()
+                        .map(node -> etcd.url(node, 2379))
+                        .collect(Collectors.joining(","));
+        node(1).run(
+                        "for id in $(%scut -d, -f1); do etcdctl --endpoints %s move-leader $id; done"
+                                .formatted(etcd.etcdctl(node(1)) + "member list | ", endpoints));
+        return term();
+    }
+
+    private long term() {
+        return Long.parseLong(
+                etcdctl(1, "get config -w json").replaceAll(".*\"raft_term\":(\\d+).*", "$1"));
     }
 
     private void killAfter(String command, String progress) throws IOException {

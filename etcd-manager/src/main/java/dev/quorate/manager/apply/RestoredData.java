@@ -2,6 +2,7 @@ package dev.quorate.manager.apply;
 
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.Incarnations;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,10 +13,21 @@ import java.util.Objects;
 
 /// Builds the data directories for a restore with etcd's own tool.
 public interface RestoredData {
-    /// @param peers all initial members, including `member`
-    /// @param incarnation the new cluster's token
+    /// The cluster that the restored members form.
+    ///
+    /// @param peers all initial members
+    /// @param token determines the cluster ID and the member IDs, together with the peer URLs
+    record NewCluster(List<Peer> peers, String incarnation, String token) {
+        /// Creates a cluster with new IDs.
+        public NewCluster(List<Peer> peers, String incarnation) {
+            this(peers, incarnation, incarnation);
+        }
+    }
+
+    /// Creates the data of one member, with the Raft term of [Incarnations#term].
+    ///
     /// @return a directory that contains `member/`, on the same file system as `near` if possible
-    Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+    Path prepare(String member, NewCluster formed, Path near)
             throws IOException, InterruptedException;
 
     /// A member whose data is prepared.
@@ -24,11 +36,11 @@ public interface RestoredData {
     record Target(String member, Path near, boolean uploaded) {}
 
     /// Like [#prepare], for several members. Returns their directories in the same order.
-    default List<Path> prepareAll(List<Target> targets, List<Peer> peers, String incarnation)
+    default List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
         var directories = new ArrayList<Path>();
         for (Target target : targets) {
-            directories.add(prepare(target.member(), peers, incarnation, target.near()));
+            directories.add(prepare(target.member(), formed, target.near()));
         }
         return directories;
     }

@@ -6,7 +6,6 @@ import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 
@@ -45,7 +44,7 @@ public final class StagedMembers implements RestoredData {
     }
 
     /// Stages these members now.
-    public void stage(List<Placement> members, List<Peer> peers, String incarnation)
+    public void stage(List<Placement> members, NewCluster formed)
             throws IOException, InterruptedException {
         if (members.isEmpty()) {
             return;
@@ -55,7 +54,7 @@ public final class StagedMembers implements RestoredData {
             HostSpec host = host(member);
             targets.add(new Target(member.member(), tool.workDirectory(host), !host.local()));
         }
-        List<Path> directories = tool.prepareAll(targets, peers, incarnation);
+        List<Path> directories = tool.prepareAll(targets, formed);
         for (int i = 0; i < members.size(); i++) {
             prepared.put(members.get(i).member(), directories.get(i));
         }
@@ -102,13 +101,13 @@ public final class StagedMembers implements RestoredData {
     }
 
     @Override
-    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+    public Path prepare(String member, NewCluster formed, Path near)
             throws IOException, InterruptedException {
         List<Placement> members = deferred;
         deferred = List.of();
-        stage(members, peers, incarnation);
+        stage(members, formed);
         Path directory = prepared.remove(member);
-        return directory != null ? directory : tool.prepare(member, peers, incarnation, near);
+        return directory != null ? directory : tool.prepare(member, formed, near);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.quorate.manager.apply;
 
 import dev.quorate.OperatorException;
 import dev.quorate.certs.AlternativeName;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.apply.StepOutcome.Applied;
 import dev.quorate.manager.apply.StepOutcome.Failed;
 import dev.quorate.manager.host.Host;
@@ -279,7 +280,10 @@ public record StepExecutor(
                 restoredData.orElseThrow(
                         () -> new IllegalStateException("no restored data for " + step));
         var directory =
-                tool.prepare(step.member(), peers, step.incarnation(), tool.workDirectory(host));
+                tool.prepare(
+                        step.member(),
+                        new NewCluster(peers, step.incarnation()),
+                        tool.workDirectory(host));
         permission.check();
         hosts.installData(host, directory.resolve("member"));
         return new Applied(Map.of());

@@ -3,6 +3,7 @@ package dev.quorate.manager.control;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.manager.apply.OperationListener;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.MemberRecord;
@@ -444,7 +445,7 @@ public final class ManagedDriver implements InPlaceDriver {
         if (prepared == null) {
             prepared = context.staging(source, spec, lock);
         }
-        prepared.stage(members, peers, request.incarnation());
+        prepared.stage(members, new NewCluster(peers, request.incarnation()));
         lock.check();
         members.forEach(member -> staged.put(member.host(), request.incarnation()));
     }

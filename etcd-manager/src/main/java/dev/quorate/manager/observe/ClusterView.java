@@ -239,6 +239,11 @@ public record ClusterView(
         return answers().stream().mapToLong(Answered::revision).max().orElse(0);
     }
 
+    /// Returns the highest Raft term that a member reports, or 0 if none responds.
+    public long raftTerm() {
+        return answers().stream().mapToLong(Answered::raftTerm).max().orElse(0);
+    }
+
     /// Returns etcd's alarms by name, each with the members that raised it. Those may be down,
     /// removed or [MemberId#NONE]. Members with quorum are preferred, because a partitioned member
     /// may report a stale alarm.

@@ -2,10 +2,10 @@ package dev.quorate.manager.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.host.Host;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
@@ -27,8 +27,7 @@ class StagedMembersTest {
     private final RestoredData tool =
             new RestoredData() {
                 @Override
-                public Path prepare(
-                        String member, List<Peer> peers, String incarnation, Path near) {
+                public Path prepare(String member, NewCluster formed, Path near) {
                     made.add(member);
                     return near.resolve(member);
                 }
@@ -61,7 +60,8 @@ class StagedMembersTest {
                         .atFirstStep(Placement.initial(spec));
 
         for (String member : List.of("prod-1", "prod-2", "prod-3", "prod-2")) {
-            assertThat(staged.prepare(member, List.of(), "token", root)).hasFileName(member);
+            assertThat(staged.prepare(member, new NewCluster(List.of(), "token"), root))
+                    .hasFileName(member);
         }
 
         assertThat(made).containsExactly("prod-1", "prod-2", "prod-3", "uploaded", "prod-2");

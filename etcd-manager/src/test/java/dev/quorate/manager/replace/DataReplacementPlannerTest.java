@@ -197,7 +197,7 @@ class DataReplacementPlannerTest {
 
     @Test
     void newIncarnationIsNewestEvenIfClockWasSetBack() {
-        var next = Incarnations.after(NEWER, "c-00", Instant.EPOCH);
+        var next = Incarnations.after(NEWER, "c-00", Instant.EPOCH, 0);
 
         assertThat(List.of(OLD, NEW, NEWER, next)).isSortedAccordingTo(Incarnations.ORDER);
     }

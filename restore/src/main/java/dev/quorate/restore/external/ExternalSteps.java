@@ -11,6 +11,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.apply.Uploads;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.JournalSummary;
@@ -18,7 +19,6 @@ import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -149,8 +149,7 @@ public final class ExternalSteps {
     public void stage(
             ReplacementSnapshot source,
             List<Placement> members,
-            List<Peer> peers,
-            String token,
+            NewCluster formed,
             Uploads.SpaceCheck space,
             Uploader uploader)
             throws IOException, InterruptedException {
@@ -163,7 +162,7 @@ public final class ExternalSteps {
                                     new RestoredData.Target(
                                             member.member(), work, /* uploaded= */ true))
                             .toList();
-            List<Path> prepared = source.prepareAll(targets, peers, token);
+            List<Path> prepared = source.prepareAll(targets, formed);
             new Uploads(cluster.context().fanOut(), space, source.memberBytes())
                     .run(
                             members,

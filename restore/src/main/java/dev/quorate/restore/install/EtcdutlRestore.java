@@ -13,11 +13,14 @@ import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.host.local.EtcdProcesses;
 import dev.quorate.manager.host.local.OomScore;
 import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.node.LogHeader;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.Incarnations;
+import dev.quorate.restore.rescue.read.WalFile;
 
 import java.io.IOException;
 import java.lang.annotation.Target;
@@ -37,6 +40,9 @@ import java.util.stream.Collectors;
 /// that only etcd writes the WAL and the membership. The tool writes to a temporary directory, so a
 /// failure leaves no partial data directory.
 ///
+/// The tool starts every log in Raft term 1. If the data replaces that of an existing cluster, one
+/// record is appended that raises the term; see [Incarnations#term] and ADR 3.
+///
 /// @param snapshot a snapshot with etcd's checksum trailer, which the tool verifies
 /// @param unprivileged whether to run the tool with a [ScratchAccount], if possible
 /// @param justVerified whether this process has written and read back the snapshot, and compares
@@ -49,6 +55,7 @@ public record EtcdutlRestore(
     public static final long WAL_BYTES = 2 * 64_000_000L;
 
     private static final String DATABASE = "member/snap/db";
+    private static final String LOG = "member/wal/" + LogHeader.SEGMENT;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /// Far more than the largest database needs (measured: 44s for 4 GB).
@@ -73,7 +80,7 @@ public record EtcdutlRestore(
     /// ID only into the log (`etcdutl/snapshot/v3_snapshot.go`, etcd 3.4 to 3.7). So the other
     /// members get the log of an empty snapshot, and the first member's database.
     @Override
-    public List<Path> prepareAll(List<Target> targets, List<Peer> peers, String incarnation)
+    public List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
         var directories = new Path[targets.size()];
         FanOut.onAll(
@@ -82,8 +89,8 @@ public record EtcdutlRestore(
                     int index = targets.indexOf(target);
                     directories[index] =
                             index == 0
-                                    ? prepare(target.member(), peers, incarnation, target.near())
-                                    : prepareLog(target, peers, incarnation);
+                                    ? prepare(target.member(), formed, target.near())
+                                    : prepareLog(target, formed);
                 });
         // In turn, so that the check of the free space sees the earlier copies.
         for (Target target : targets.stream().skip(1).toList()) {
@@ -98,13 +105,13 @@ public record EtcdutlRestore(
         return List.of(directories);
     }
 
-    private Path prepareLog(Target target, List<Peer> peers, String incarnation)
+    private Path prepareLog(Target target, NewCluster formed)
             throws IOException, InterruptedException {
         Path empty = ScratchDirectory.at(snapshot.resolveSibling("")).newFile();
         try {
             DatabaseWriter.writeEmpty(empty);
             return new EtcdutlRestore(binaries, empty, unprivileged, /* justVerified= */ true)
-                    .prepare(target.member(), peers, incarnation, target.near());
+                    .prepare(target.member(), formed, target.near());
         } finally {
             Files.deleteIfExists(empty);
         }
@@ -129,7 +136,7 @@ public record EtcdutlRestore(
     }
 
     @Override
-    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+    public Path prepare(String member, NewCluster formed, Path near)
             throws IOException, InterruptedException {
         Files.createDirectories(near);
         delete(member, near);
@@ -142,7 +149,7 @@ public record EtcdutlRestore(
         // parent.
         var parent = directory.resolve("output");
         var data = account.isPresent() ? DurableFiles.directory(parent).resolve("data") : directory;
-        var command = command(member, peers, incarnation, data);
+        var command = command(member, formed, data);
         if (account.isPresent()) {
             command =
                     account.get()
@@ -157,6 +164,10 @@ public record EtcdutlRestore(
             }
             if (account.isPresent()) {
                 account.get().reclaim(parent);
+            }
+            long term = Incarnations.term(formed.incarnation());
+            if (term > 0) {
+                WalFile.raiseTerm(data.resolve(LOG), term);
             }
             return data;
         } finally {
@@ -207,8 +218,7 @@ public record EtcdutlRestore(
         return near.resolve("." + member + ".restoring.log");
     }
 
-    private List<String> command(
-            String member, List<Peer> peers, String incarnation, Path directory)
+    private List<String> command(String member, NewCluster formed, Path directory)
             throws IOException {
         var command = new ArrayList<String>();
         command.add(binaries.verified(binaries.restoreTool()).toString());
@@ -218,13 +228,13 @@ public record EtcdutlRestore(
         }
         command.add("--name=" + member);
         command.add("--data-dir=" + directory);
-        command.add("--initial-cluster-token=" + incarnation);
+        command.add("--initial-cluster-token=" + formed.token());
         command.add(
                 "--initial-cluster="
-                        + peers.stream()
+                        + formed.peers().stream()
                                 .map(peer -> peer.member() + "=" + peer.peerUrl())
                                 .collect(Collectors.joining(",")));
-        command.add("--initial-advertise-peer-urls=" + urlOf(member, peers));
+        command.add("--initial-advertise-peer-urls=" + urlOf(member, formed.peers()));
         return command;
     }
 

@@ -11,6 +11,7 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.io.DiskReserve;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.etcd.Endpoint;
@@ -319,8 +320,7 @@ public final class NodeDriver implements InPlaceDriver {
         steps.stage(
                 source,
                 members,
-                peers,
-                token,
+                new NewCluster(peers, request.incarnation(), token),
                 this::requireSpace,
                 (member, directory) ->
                         nodes.node(member.host()).shell().stage(request.incarnation(), directory));

@@ -31,7 +31,8 @@ record NodeReport(Map<String, String> values) {
     private static final Pattern SNAPSHOT =
             Pattern.compile("snap/0([0-9a-f]{15})-0([0-9a-f]{15})\\.snap");
 
-    /// `etcdutl` writes its snapshot in term 1, and a cluster elects its first leader in term 2.
+    /// `etcdutl` writes its snapshot in term 1, and a cluster elects its first leader in a later
+    /// one.
     private static final long RESTORED_TERM = 1;
 
     private static final int LOG_START_BYTES = 1 << 20;

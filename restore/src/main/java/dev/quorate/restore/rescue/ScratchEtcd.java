@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.io.DiskReserve;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.host.FailureClassifier;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.local.OomScore;
@@ -62,7 +63,10 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
         var data =
                 new EtcdutlRestore(
                                 binaries, base, /* unprivileged= */ true, /* justVerified= */ false)
-                        .prepare(SELF.member(), List.of(SELF, ABSENT), "rescue", directory);
+                        .prepare(
+                                SELF.member(),
+                                new NewCluster(List.of(SELF, ABSENT), "rescue"),
+                                directory);
         Files.delete(base);
         var alarm = new Message.Writer().number(1, 1).number(2, MARK).number(3, 1).toArray();
         var header = new Message.Writer().number(1, MARK).toArray();

@@ -10,6 +10,7 @@ import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.host.ssh.ExternalNode.Directory;
@@ -339,8 +340,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
                 steps.stage(
                         source,
                         members,
-                        set.peers(),
-                        set.token(),
+                        new NewCluster(set.peers(), incarnation, set.token()),
                         this::requireSpace,
                         (member, directory) ->
                                 jobs.stage(set.pod(member.host()), incarnation, directory));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
 import dev.quorate.io.Sha256;
+import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -69,7 +70,9 @@ class EtcdutlRestoreTest {
                                 cluster,
                                 failingTool(root, "after the file: $4"),
                                 EtcdutlRestore::forSnapshot)) {
-            assertThatThrownBy(() -> kept.prepare("c-1", peers, "run-1", root.resolve("data")))
+            assertThatThrownBy(() ->
+                            kept.prepare(
+                                    "c-1", new NewCluster(peers, "run-1"), root.resolve("data")))
                     .hasMessageContaining("after the file: --name=c-1");
         }
     }
@@ -81,7 +84,9 @@ class EtcdutlRestoreTest {
         var peers = List.of(new Peer("c-1", "https://127.0.0.1:2380"));
 
         assertThatExceptionOfType(OperatorException.class)
-                .isThrownBy(() -> restore.prepare("c-1", peers, "run-1", directory.resolve("data")))
+                .isThrownBy(() ->
+                        restore.prepare(
+                                "c-1", new NewCluster(peers, "run-1"), directory.resolve("data")))
                 .withMessageContaining(
                         "etcdutl failed to create the data directory of c-1: the snapshot is torn");
     }

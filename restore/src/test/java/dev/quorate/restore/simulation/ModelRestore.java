@@ -6,24 +6,23 @@ import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.apply.RestoredData;
-import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.restore.simulation.Machine.MemberData;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 
 /// Models `etcdutl snapshot restore`, which creates a member's data from a snapshot file.
 record ModelRestore(World world, Path file) implements RestoredData {
     @Override
-    public Path prepare(String member, List<Peer> peers, String incarnation, Path near)
+    public Path prepare(String member, NewCluster formed, Path near)
             throws IOException, InterruptedException {
         var report = report(file);
         var store = world.fork(source(world, report), report.revision());
         store.compact(report.compactRevision());
         var directory = near.resolve("." + member + ".restoring");
-        world.prepare(directory.resolve("member"), MemberData.of(incarnation, member, store));
+        world.prepare(
+                directory.resolve("member"), MemberData.of(formed.incarnation(), member, store));
         return directory;
     }
 

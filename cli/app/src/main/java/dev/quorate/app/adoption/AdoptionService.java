@@ -878,7 +878,8 @@ public record AdoptionService(
                 Incarnations.after(
                         record.incarnation(),
                         clusters.registry().incarnation(record.name()),
-                        clock.instant()),
+                        clock.instant(),
+                        /* seenTerm= */ 0),
                 // The marks that the abandoned restore left on the nodes no longer count.
                 clock.instant(),
                 State.DESTROYED,

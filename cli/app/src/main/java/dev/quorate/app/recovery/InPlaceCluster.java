@@ -209,7 +209,8 @@ record InPlaceCluster(
                 Incarnations.after(
                         record.incarnation(),
                         registry.incarnation(handle.name()),
-                        handle.clock().instant());
+                        handle.clock().instant(),
+                        seen.raftTerm());
         try {
             return driver.plan(incarnation, restored, seen);
         } catch (OperatorException refused) {

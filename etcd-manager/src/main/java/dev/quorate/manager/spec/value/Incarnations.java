@@ -18,16 +18,39 @@ public final class Incarnations {
     private static final Pattern GENERATION = Pattern.compile(".*-g([0-9]{10,11})-[0-9a-f]+");
     private static final long FIRST_GENERATION = 1_000_000_000;
 
+    private static final long LAST_GENERATION = 99_999_999_999L;
+
+    /// An election takes longer than a millisecond, so the term never catches up with the time.
+    private static final long TERMS_PER_GENERATION = 1000;
+
     private Incarnations() {}
 
     /// Returns an incarnation that is newer than `latest`, even if the clock was set back.
     ///
     /// @param random a new incarnation of the form `NAME-RANDOM`
-    public static String after(String latest, String random, Instant now) {
+    /// @param seenTerm the highest Raft term that a member reports, or 0. The [#term] of the result
+    ///   is more than 1,000 higher, because the old members may hold elections until they stop.
+    public static String after(String latest, String random, Instant now, long seenTerm) {
         long generation =
                 Math.max(Math.max(generation(latest) + 1, FIRST_GENERATION), now.getEpochSecond());
+        long aboveTerm = seenTerm / TERMS_PER_GENERATION + 2;
+        // No election reaches a higher term, and the name would be unreadable.
+        if (aboveTerm < LAST_GENERATION / 2) {
+            generation = Math.max(generation, aboveTerm);
+        }
         int end = random.lastIndexOf('-');
         return random.substring(0, end) + "-g" + generation + random.substring(end);
+    }
+
+    /// Returns the Raft term in which the members of a replacement start: its generation in
+    /// milliseconds. Returns 0 for a created cluster.
+    ///
+    /// Patroni 4.0.6 and later ignores a member whose term is lower than one that it has seen with
+    /// the same cluster ID. An old member with a higher term could also become the leader, and
+    /// replace the restored data. The term depends only on the name, so a process that resumes a
+    /// replacement writes the same one.
+    public static long term(String incarnation) {
+        return generation(incarnation) * TERMS_PER_GENERATION;
     }
 
     /// Returns when an incarnation replaced its predecessor, or the epoch if it has none.

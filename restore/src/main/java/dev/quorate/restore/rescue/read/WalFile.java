@@ -187,6 +187,35 @@ public final class WalFile {
         }
     }
 
+    /// Appends a HardState with a higher term and no vote to the log that `etcdutl snapshot
+    /// restore` has written, and syncs it. Raft writes the same record when it learns of a later
+    /// term (`becomeFollower` in `raft.go`). etcd starts with the last one (`ReadAll` in
+    /// `wal/wal.go`).
+    ///
+    /// @throws IOException if the log does not end in valid records that include a commit index
+    public static void raiseTerm(Path file, long term) throws IOException {
+        try (var arena = Arena.ofConfined();
+                var channel = DiskReserve.open(file)) {
+            var existing = new WalFile(Database.map(file, arena));
+            long commit = 0;
+            int checksum = 0;
+            for (var frame = existing.next(); frame != null; frame = existing.next()) {
+                if (frame.type == HARD_STATE) {
+                    commit = new Message(frame.data).number(3);
+                }
+                checksum = frame.checksum;
+            }
+            if (commit == 0 || !existing.restIsEmpty()) {
+                throw new IOException(
+                        "cannot set the Raft term in %s: unknown format".formatted(file));
+            }
+            var state = new Message.Writer().number(1, term).number(3, commit);
+            OutputStream out = Channels.newOutputStream(channel.position(existing.end));
+            write(out, HARD_STATE, checksum, state, Bytes.EMPTY);
+            channel.force(true);
+        }
+    }
+
     /// Writes a record whose data consists of two parts, and returns its checksum.
     static int write(OutputStream out, int type, int previous, Message.Writer head, Bytes rest)
             throws IOException {
