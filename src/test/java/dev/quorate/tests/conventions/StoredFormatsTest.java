@@ -59,6 +59,7 @@ class StoredFormatsTest {
                     "manager.node.NodeRecords",
                     "manager.observe.data.DataCheck",
                     "manager.observe.KnownMembers",
+                    "manager.control.V2Keys",
                     "backup.status.RepositorySummary",
                     "backup.status.ReturnedCopies",
                     "backup.status.SecondaryStatus",

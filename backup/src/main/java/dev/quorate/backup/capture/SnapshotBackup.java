@@ -47,6 +47,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
+import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
@@ -169,6 +170,7 @@ public final class SnapshotBackup {
         requireOwnStore(store, signer);
         AgeRecipients recipients = checkedRecipients();
         BeforeSnapshot before = observe(store, signer);
+        var _ = V2Keys.refresh(cluster, before.view());
         ScratchDirectory scratch = scratchWithSpaceFor(before.view());
 
         var warnings = new ArrayList<String>();

@@ -87,6 +87,11 @@ public interface Etcd extends AutoCloseable {
         throw new EtcdException(EtcdException.Kind.UNSUPPORTED, "this client cannot read metrics");
     }
 
+    /// Asks a member of etcd 3.4 or 3.5 whether it has keys of the v2 API.
+    default V2Store v2Store(Endpoint endpoint, Duration deadline) throws EtcdException {
+        throw new EtcdException(EtcdException.Kind.UNSUPPORTED, "this client cannot read v2 keys");
+    }
+
     /// Returns a client with the same credentials and its own connections. The caller closes it.
     default WatchClient newWatchClient() {
         throw new UnsupportedOperationException("this client cannot watch");

@@ -3,8 +3,10 @@ package dev.quorate.restore.drill;
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -80,6 +82,26 @@ public record RestoreReadiness(
             text += "; not checked: " + String.join(", ", notChecked);
         }
         return text;
+    }
+
+    /// Returns the result to show. The [V2Keys] are not stored with it, because they are checked
+    /// more often.
+    public RestoreReadiness withV2Keys(StoredClusterState state) throws IOException {
+        if (!configured || V2Keys.current(state).isEmpty()) {
+            return this;
+        }
+        var keys =
+                new Missing(
+                        "the v2 keys would be lost, so it needs --override " + SafetyCheck.V2_KEYS,
+                        Remedy.NONE,
+                        true);
+        return new RestoreReadiness(
+                format,
+                at,
+                spec,
+                configured,
+                Stream.concat(missing.stream(), Stream.of(keys)).toList(),
+                notChecked);
     }
 
     /// Adds the earlier findings of the checks that a read-only preflight cannot repeat.

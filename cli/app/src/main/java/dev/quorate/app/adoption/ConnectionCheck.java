@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Text;
+import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.EtcdException;
@@ -24,6 +25,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -133,6 +135,7 @@ public final class ConnectionCheck {
                             warnings.add(
                                     "etcd %s has a known defect: %s".formatted(version, defect)));
         }
+        v2Warning(responses).ifPresent(warnings::add);
         var newest =
                 responses.stream()
                         .max(Comparator.comparingLong(response -> response.status().appliedIndex()))
@@ -147,6 +150,28 @@ public final class ConnectionCheck {
                         .max()
                         .orElseThrow(),
                 warnings);
+    }
+
+    private Optional<String> v2Warning(List<Response> responses) {
+        Optional<String> failure = Optional.empty();
+        for (Response response : responses) {
+            if (!V2Keys.possibleIn(response.version())) {
+                continue;
+            }
+            try {
+                Optional<String> finding =
+                        etcd.v2Store(Endpoint.of(response.url()), DEADLINE).finding();
+                if (finding.isPresent()) {
+                    return finding.map(V2Keys::warning);
+                }
+            } catch (EtcdException failed) {
+                failure =
+                        Optional.of(
+                                "cannot check for v2 keys, which no backup contains: "
+                                        + failed.getMessage());
+            }
+        }
+        return failure;
     }
 
     /// On a busy machine, the first attempt may spend its time loading classes.

@@ -129,7 +129,7 @@ public record ReadinessService(
                     "status will not show this preflight: "
                             + Errors.toOperatorException(failed).problem());
         }
-        return Optional.of(result);
+        return Optional.of(result.withV2Keys(cluster.state()));
     }
 
     private void checkPoint(

@@ -15,6 +15,7 @@ import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
+import dev.quorate.app.restore.V2KeysCheck;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.foreign.TemporaryDirectory;
@@ -24,6 +25,7 @@ import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
+import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
@@ -63,6 +65,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// Plans the replacement of a cluster's data. The cluster keeps its name, CAs and repository.
 /// Restore, undo and quorum recovery differ only in how they choose the source. [InPlaceRun]
@@ -82,6 +85,7 @@ public final class InPlacePlanner implements Closeable {
     private final long recordedRevision;
 
     private ClusterView view;
+    private V2Keys v2Keys;
 
     /// The highest revision that a member has reported to this command.
     private long observedRevision;
@@ -121,11 +125,13 @@ public final class InPlacePlanner implements Closeable {
     ///
     /// @param choice the sources that an undo or a quorum recovery has compared
     /// @param discards empty if no known write is lost
+    /// @param v2Loss says that keys of the v2 store are lost, whichever source is chosen
     public record Work(
             DataReplacement.Order order,
             RestoreService.Plan source,
             RecoverySourceSelector.Choice choice,
-            Optional<Discards> discards) {
+            Optional<Discards> discards,
+            Optional<String> v2Loss) {
         /// Describes the acknowledged writes that are or may be lost.
         List<String> losses() {
             var losses = new ArrayList<String>();
@@ -139,7 +145,11 @@ public final class InPlacePlanner implements Closeable {
             if (request().kind() != Request.Kind.RECOVERY) {
                 return Optional.empty();
             }
-            return Optional.of(new InPlaceResult.Recovered(sourceName(), losses()));
+            return Optional.of(new InPlaceResult.Recovered(sourceName(), withV2Loss(losses())));
+        }
+
+        List<String> withV2Loss(List<String> losses) {
+            return Stream.concat(losses.stream(), v2Loss.stream()).toList();
         }
 
         String sourceName() {
@@ -199,6 +209,7 @@ public final class InPlacePlanner implements Closeable {
         this.cluster = cluster;
         this.observedRevision = cluster.view().revision();
         this.view = cluster.view();
+        this.v2Keys = V2Keys.read(cluster.handle().state());
         Cluster handle = cluster.handle();
         this.recordedRevision =
                 RelatedClusters.of(handle.managerState(), handle.name()).highestRevision();
@@ -233,6 +244,7 @@ public final class InPlacePlanner implements Closeable {
             return resumption(report);
         }
 
+        checkV2Keys(request);
         InPlaceDriver.Layout layout = place(cluster.version());
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
@@ -313,9 +325,23 @@ public final class InPlacePlanner implements Closeable {
                 && DataReplacementPlanner.mayHaveServed(cluster.record(), report)) {
             cluster.requireNoQuorum(view, from);
         }
+        checkV2Keys(request);
         InPlaceDriver.Layout layout = place(cluster.version());
         SelectedData data = selectBest(request, state, from, report, layout);
         return plan(request, data, report, layout);
+    }
+
+    /// The command that resumes a replacement has no override, and may have to plan again.
+    private void checkV2Keys(Request request) throws IOException {
+        v2Keys = V2Keys.refresh(cluster.handle(), view);
+        boolean overridden = cluster.options().overrides().contains(SafetyCheck.V2_KEYS);
+        if (!overridden && !cluster.wasUnfinished(request)) {
+            v2Check().requireNoLoss(request);
+        }
+    }
+
+    private V2KeysCheck v2Check() {
+        return new V2KeysCheck(v2Keys, cluster.record(), cluster.version());
     }
 
     private OperatorException neverRestored() {
@@ -436,6 +462,7 @@ public final class InPlacePlanner implements Closeable {
                         : cluster.layout(version, registry, view);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
         notes.addAll(layout.notes());
+        v2Check().unchecked().ifPresent(notes::add);
         notes.addAll(cluster.specChanges(version, binaries.installer()));
         try {
             requireToBegin(layout.request(), source);
@@ -466,7 +493,7 @@ public final class InPlacePlanner implements Closeable {
                 work.order().revision(),
                 work.order().served(),
                 work.discards(),
-                choice.losses(),
+                work.withV2Loss(choice.losses()),
                 layout.request().placements(),
                 layout.unreachable(),
                 layout.steps(),
@@ -493,7 +520,7 @@ public final class InPlacePlanner implements Closeable {
                         revision,
                         reachedRevision(),
                         QuorumStarter.hasQuorum(view));
-        return new Work(order, data.source(), data.choice(), discards);
+        return new Work(order, data.source(), data.choice(), discards, v2Check().loss(request));
     }
 
     /// Returns the highest revision that the old members are known to have reached.

@@ -243,7 +243,7 @@ public sealed interface RestorePreview {
             }
             if (parts.isEmpty()) {
                 return live
-                        ? "none: the running cluster has the same data"
+                        ? "none: the running cluster has the same v3 keys"
                         : "none recorded, but not confirmed by a running cluster";
             }
             return String.join("; ", parts);

@@ -25,6 +25,7 @@ import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.certs.CaRotation.Phase;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent;
@@ -108,7 +109,11 @@ public record FactReader(
                 backups,
                 new ClusterFacts.CertificateFacts(probe.certificates(), rotation(spec)),
                 new ClusterFacts.StoreFacts(
-                        storeProbe, inventory(spec), LatestBackup.read(state), escrow(spec)),
+                        storeProbe,
+                        inventory(spec),
+                        LatestBackup.read(state),
+                        escrow(spec),
+                        V2Keys.current(state)),
                 history(spec, probe.view()),
                 manager(spec, probe.view()),
                 PerformanceReport.current(state, backups.now()),
@@ -160,10 +165,16 @@ public record FactReader(
                         archiving,
                         List.copyOf(new ScheduleRecords(state).schedules(spec)),
                         LatestDrill.read(state),
-                        RestoreReadiness.read(state),
+                        readiness(state),
                         secondary(state, spec, start),
                         end)
                 .asOf(start);
+    }
+
+    private static Optional<RestoreReadiness> readiness(StoredClusterState state)
+            throws IOException {
+        Optional<RestoreReadiness> last = RestoreReadiness.read(state);
+        return last.isPresent() ? Optional.of(last.get().withV2Keys(state)) : last;
     }
 
     private static Optional<SecondaryReport> secondary(

@@ -16,6 +16,7 @@ import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.apply.CertificateValidity;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
@@ -67,6 +68,7 @@ public record StatusService(
         if (archiveContradicts(cluster.state(), view)) {
             view = cluster.observeForStatus(Probes.CONFIRM, Probes.CONFIRM);
         }
+        var _ = V2Keys.refresh(cluster, view);
         var certificates =
                 new ArrayList<>(CertificateValidity.read(cluster.spec(), cluster.pki(), view.at()));
         certificates.addAll(PresentedCertificates.read(cluster, view, Probes.BRIEF).served());

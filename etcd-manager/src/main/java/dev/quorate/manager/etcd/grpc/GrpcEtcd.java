@@ -9,6 +9,7 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.etcd.MemberList;
 import dev.quorate.manager.etcd.MemberMetrics;
+import dev.quorate.manager.etcd.V2Store;
 import dev.quorate.manager.etcd.WatchClient;
 import dev.quorate.manager.etcd.proto.AlarmRequest;
 import dev.quorate.manager.etcd.proto.AlarmType;
@@ -287,6 +288,11 @@ public final class GrpcEtcd implements Etcd {
     public MemberMetrics metrics(Endpoint endpoint, Duration deadline) throws EtcdException {
         return MemberMetrics.parse(
                 new ListenerCalls(credentials, endpoint, deadline).get("/metrics"));
+    }
+
+    @Override
+    public V2Store v2Store(Endpoint endpoint, Duration deadline) throws EtcdException {
+        return new ListenerCalls(credentials, endpoint, deadline).v2Store();
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.certs.HandshakeResult;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.V2Store;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,6 +17,8 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -25,6 +28,9 @@ import javax.net.ssl.SSLSocket;
 record ListenerCalls(ClientCredentials credentials, Endpoint endpoint, Duration deadline) {
     /// A metrics page has about 200 KiB, or 1 MiB with `--metrics=extensive`.
     private static final int RESPONSE_BYTES_MAX = 8 << 20;
+
+    private static final int V2_BYTES_MAX = 16 << 10;
+    private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.\\d (\\d{3}).*");
 
     /// A listener sends its certificate first, so this works even if it rejects Quorate's.
     X509Certificate certificate() throws EtcdException, InterruptedException {
@@ -72,9 +78,37 @@ record ListenerCalls(ClientCredentials credentials, Endpoint endpoint, Duration 
         }
     }
 
-    /// Returns a page of the client port. The JDK's HTTP clients cannot verify the endpoint's name
-    /// through a [Tunnel]. With HTTP/1.0, the body is not encoded and ends with the connection.
+    /// Returns a page of the client port.
     String get(String path) throws EtcdException {
+        try {
+            Page page = request(path, RESPONSE_BYTES_MAX);
+            if (page.status() != 200) {
+                throw new IOException(Text.printable(Text.shortened(page.statusLine(), 80)));
+            }
+            if (page.truncated()) {
+                throw new IOException("the response is too large");
+            }
+            return page.body();
+        } catch (IOException | OperatorException e) {
+            throw unreadable(path, e);
+        }
+    }
+
+    /// Reads only the start of the list, which includes the values.
+    V2Store v2Store() throws EtcdException {
+        try {
+            Page page = request(V2Store.PATH, V2_BYTES_MAX);
+            return V2Store.parse(page.status(), page.body());
+        } catch (IOException | OperatorException e) {
+            throw unreadable(V2Store.PATH, e);
+        }
+    }
+
+    private record Page(int status, String statusLine, String body, boolean truncated) {}
+
+    /// The JDK's HTTP clients cannot verify the endpoint's name through a [Tunnel]. With HTTP/1.0,
+    /// the body is not encoded and ends with the connection.
+    private Page request(String path, int bytesMax) throws IOException, EtcdException {
         Endpoint route = credentials.route(endpoint);
         Deadline end = Deadline.after(deadline);
         int millis = Math.clamp(deadline.toMillis(), 1, Integer.MAX_VALUE);
@@ -84,14 +118,16 @@ record ListenerCalls(ClientCredentials credentials, Endpoint endpoint, Duration 
             try (Socket socket = credentials.tls() ? secure(plain) : plain) {
                 String request = "GET " + path + " HTTP/1.0\r\nHost: " + endpoint + "\r\n\r\n";
                 socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-                return body(readAll(socket.getInputStream(), end));
+                return read(socket.getInputStream(), bytesMax, end);
             }
-        } catch (IOException | OperatorException e) {
-            throw new EtcdException(
-                    EtcdException.Kind.OTHER,
-                    "cannot read %s from %s: %s".formatted(path, endpoint, GrpcFailures.reason(e)),
-                    e);
         }
+    }
+
+    private EtcdException unreadable(String path, Exception cause) {
+        return new EtcdException(
+                EtcdException.Kind.OTHER,
+                "cannot read %s from %s: %s".formatted(path, endpoint, GrpcFailures.reason(cause)),
+                cause);
     }
 
     private Socket secure(Socket plain) throws IOException {
@@ -107,28 +143,30 @@ record ListenerCalls(ClientCredentials credentials, Endpoint endpoint, Duration 
         return socket;
     }
 
-    private static String readAll(InputStream in, Deadline end) throws IOException {
-        var response = new ByteArrayOutputStream();
+    private static Page read(InputStream in, int bytesMax, Deadline end) throws IOException {
+        var bytes = new ByteArrayOutputStream();
         var buffer = new byte[16 << 10];
-        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-            response.write(buffer, 0, read);
-            if (end.expired() || response.size() > RESPONSE_BYTES_MAX) {
-                throw new IOException("the response is too slow or too large");
+        while (bytes.size() <= bytesMax) {
+            int read = in.read(buffer);
+            if (read < 0) {
+                break;
             }
+            if (end.expired()) {
+                throw new IOException("the response is too slow");
+            }
+            bytes.write(buffer, 0, read);
         }
-        return response.toString(StandardCharsets.UTF_8);
-    }
-
-    private static String body(String response) throws IOException {
+        String response = bytes.toString(StandardCharsets.UTF_8);
+        Matcher status = STATUS_LINE.matcher(response);
         int headersEnd = response.indexOf("\r\n\r\n");
-        if (!response.startsWith("HTTP/1.") || headersEnd < 0) {
+        if (!status.lookingAt() || headersEnd < 0) {
             throw new IOException("the port does not serve HTTP");
         }
-        String status = response.lines().findFirst().orElseThrow();
-        if (!status.contains(" 200")) {
-            throw new IOException(Text.printable(Text.shortened(status, 80)));
-        }
-        return response.substring(headersEnd + 4);
+        return new Page(
+                Integer.parseInt(status.group(1)),
+                status.group(),
+                response.substring(headersEnd + 4),
+                bytes.size() > bytesMax);
     }
 
     private EtcdException unreachable(String reason) {

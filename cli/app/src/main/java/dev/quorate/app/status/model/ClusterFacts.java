@@ -50,11 +50,13 @@ public record ClusterFacts(
     /// What the state knows about the configured backup store.
     ///
     /// @param probe the failure or the clock skew that the daemon's last probe has found
+    /// @param v2Keys describes the v2 keys that the members have, and no backup contains
     public record StoreFacts(
             Optional<Condition> probe,
             Optional<StoreInventory> inventory,
             Optional<LatestBackup> lastBackup,
-            EscrowFacts escrow) {}
+            EscrowFacts escrow,
+            Optional<String> v2Keys) {}
 
     /// @param changed whether the state has changed since the last upload
     /// @param nodesUnread whether the control plane files were never compared with the saved ones

@@ -133,6 +133,7 @@ public record Condition(
         CONTINUITY_UNVERIFIED("ContinuityUnverified", Type.INTEGRITY, Severity.WARNING),
         DAEMON_NOT_RUNNING("DaemonNotRunning", Type.AUTOMATION, Severity.WARNING),
         ESCROW_MISSING("EscrowMissing", Type.PROTECTION, Severity.WARNING),
+        V2_KEYS("V2Keys", Type.PROTECTION, Severity.WARNING),
         REPAIR_PAUSED("RepairPaused", Type.AUTOMATION, Severity.INFO),
         MEMBER_IN_MAINTENANCE("MemberInMaintenance", Type.AUTOMATION, Severity.INFO);
 

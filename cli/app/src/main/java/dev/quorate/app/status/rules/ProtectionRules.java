@@ -10,6 +10,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.cron.CronSchedule;
@@ -37,7 +38,8 @@ final class ProtectionRules {
                     Rule.single(ProtectionRules::spoolFull),
                     Rule.single(ProtectionRules::rpoMissed),
                     Rule.single(ProtectionRules::rtoMissed),
-                    Rule.single(ProtectionRules::drillFailed));
+                    Rule.single(ProtectionRules::drillFailed),
+                    Rule.single(ProtectionRules::v2Keys));
 
     private static final Duration FIRST_BACKUP_WAIT = Duration.ofHours(1);
 
@@ -239,6 +241,17 @@ final class ProtectionRules {
                         Condition.of(Reason.DRILL_FAILED, "the last drill failed: " + problem)
                                 .withSince(drill.orElseThrow().at())
                                 .withRemedy(Subcommand.DR_STATUS.on(facts.name())));
+    }
+
+    static Optional<Condition> v2Keys(ClusterFacts facts) {
+        return facts.store()
+                .v2Keys()
+                .map(finding ->
+                        Condition.of(Reason.V2_KEYS, V2Keys.warning(finding))
+                                .withRemedy(
+                                        Remedy.check(
+                                                "move the v2 keys to the v3 API and delete them, or"
+                                                        + " back them up separately")));
     }
 
     /// Also removes the reason why the schedule takes no backup.
