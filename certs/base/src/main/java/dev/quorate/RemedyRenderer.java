@@ -40,8 +40,11 @@ public record RemedyRenderer(
         /// @param added an option and its values; may be empty
         List<String> repeatedWith(List<String> added);
 
-        /// Returns whether the command has this option, and was run without it.
-        boolean offers(String option);
+        /// Returns whether the command has an option, and was run without it. A repeatable option
+        /// may have had other values.
+        ///
+        /// @param added the option and its values
+        boolean offers(List<String> added);
 
         /// Returns false if the command has named another cluster.
         boolean concerns(String cluster);
@@ -75,7 +78,7 @@ public record RemedyRenderer(
                 && step.alternative()
                 && running.isPresent()
                 && !step.arguments().isEmpty()) {
-            return running.get().offers(step.arguments().getFirst());
+            return running.get().offers(step.arguments());
         }
         return true;
     }

@@ -33,6 +33,11 @@ public record DiskSpaceCheck(long bytes, Path file, List<Path> members, int uplo
         return bytes + EtcdutlRestore.WAL_BYTES;
     }
 
+    /// Returns whether a host has room for a member that is restored from a snapshot of this size.
+    public static boolean memberFits(long bytes, long freeBytes) {
+        return DiskReserve.hasRoomOnHost(freeBytes, memberBytes(bytes));
+    }
+
     private record Part(Path place, long bytes) {}
 
     /// @throws OperatorException if a file system has too little space for everything written to it

@@ -81,10 +81,12 @@ class InvalidCertificatesIT {
                 .startsWith("timedatectl")
                 .contains("rotate-ca start -c dev")
                 .doesNotContain("renew");
-        // Stopping needs no TLS connection, so only the quorum check objects.
+        // Stopping needs no TLS connection, so it can be overridden.
         var stop = "member stop dev-1 -c dev --dry-run";
         quorate.run(stop.split(" ")).expectRefusal(6, "--override quorum-margin");
-        quorate.succeed((stop + " --override quorum-margin --reason clock").split(" "));
+        stop += " --override quorum-margin --reason clock";
+        quorate.run(stop.split(" ")).expectRefusal(6, "timedatectl", "--override preflight");
+        quorate.succeed((stop + " --override preflight").split(" "));
     }
 
     /// Checks that `cluster status` and `cluster apply` agree, and returns their remedy.

@@ -13,6 +13,7 @@ import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.tests.gameday.Site;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,6 +31,8 @@ import java.util.Set;
 /// threads make some of them.
 final class DataClient extends ForwardingEtcd implements WatchClient {
     private static final String UNKNOWN_CA = "x509: certificate signed by unknown authority";
+
+    private static final String DENIED = "etcdserver: permission denied";
 
     private final Deployment deployment;
     private final ModelSite site;
@@ -69,10 +72,44 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
         if (!site.answers(host)) {
             throw new EtcdException(Kind.UNREACHABLE, endpoint + " does not answer");
         }
-        if (deployment.authEnabled && !isRoot()) {
-            throw new EtcdException(Kind.DENIED, "etcdserver: permission denied");
+        if (isDenied()) {
+            throw new EtcdException(Kind.DENIED, DENIED);
         }
         return site.served(host);
+    }
+
+    private boolean isDenied() {
+        return deployment.authEnabled && !isRoot();
+    }
+
+    @Override
+    public ChangeOutcome change(Endpoint endpoint, MembershipChange change, Duration deadline)
+            throws InterruptedException {
+        if (isDenied()) {
+            return new ChangeOutcome.Refused(Refusal.DENIED, DENIED);
+        }
+        return super.change(endpoint, change, deadline);
+    }
+
+    @Override
+    public void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
+            throws EtcdException, InterruptedException {
+        if (isDenied()) {
+            throw new EtcdException(Kind.DENIED, DENIED);
+        }
+        super.maintain(endpoint, request, deadline);
+    }
+
+    @Override
+    public X509Certificate servedCertificate(Endpoint endpoint, Duration deadline)
+            throws EtcdException, InterruptedException {
+        boolean peerPort =
+                Site.HOSTS.stream()
+                        .noneMatch(host -> deployment.endpoint(host).port() == endpoint.port());
+        if (peerPort && deployment.peerCertificate.isPresent()) {
+            return deployment.peerCertificate.get();
+        }
+        return super.servedCertificate(endpoint, deadline);
     }
 
     private boolean isRoot() {

@@ -20,6 +20,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +64,9 @@ final class Deployment implements Site, AutoCloseable {
 
     /// The host whose member reports another HashKV than its data has, or 0.
     int wrongHashOn;
+
+    /// What the members of an adopted cluster present to their peers; empty if that is unreadable.
+    Optional<X509Certificate> peerCertificate = Optional.empty();
 
     boolean authEnabled;
     boolean starved;

@@ -86,10 +86,14 @@ public final class DiskReserve {
     ///
     /// @param freeBytes negative if it is unknown
     public static void requireOnHost(String place, long freeBytes, long bytes, Remedy remedy) {
-        long reserve = unlessSuspended(BYTES_MIN);
-        if (freeBytes >= 0 && freeBytes - reserve < bytes) {
-            throw notEnoughSpace(place, freeBytes, bytes, reserve, remedy);
+        if (!hasRoomOnHost(freeBytes, bytes)) {
+            throw notEnoughSpace(place, freeBytes, bytes, unlessSuspended(BYTES_MIN), remedy);
         }
+    }
+
+    /// Returns whether [#requireOnHost] would pass.
+    public static boolean hasRoomOnHost(long freeBytes, long bytes) {
+        return freeBytes < 0 || freeBytes - unlessSuspended(BYTES_MIN) >= bytes;
     }
 
     /// Returns whether `bytes` fit outside the reserve, for a writer that can do without them.

@@ -54,7 +54,7 @@ public final class RotateCaCommand extends CommandGroup {
                                 .plan(
                                         cluster,
                                         first(),
-                                        override.reasonFor(
+                                        override.reasonBesidePreflight(
                                                 SafetyCheck.OUTDATED_ESCROW, spec.commandLine()));
                 if (!plan.brokenClients().isEmpty()) {
                     warn(
@@ -64,7 +64,7 @@ public final class RotateCaCommand extends CommandGroup {
                 if (cluster.managedSpec().members() == 1 && !plan.outage()) {
                     warn("the cluster is unavailable while its only member restarts");
                 }
-                run(plan, cluster);
+                run(plan.with(override.applyTo(plan.change())), cluster);
             }
             return ExitCode.DONE;
         }

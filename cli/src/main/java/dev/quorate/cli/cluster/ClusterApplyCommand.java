@@ -11,6 +11,7 @@ import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.control.Cluster;
@@ -57,10 +58,12 @@ public final class ClusterApplyCommand extends ChangeCommand {
     private @Nullable String confirm;
 
     @Mixin private ClusterArgument option;
+    @Mixin private OverrideOptions override;
     @Mixin private EscrowOption escrow;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        override.allowOnlyPreflight(spec.commandLine());
         var service = services().clusterChanges();
         var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = clusters().open(option.required())) {
@@ -75,7 +78,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
             }
             try {
                 execute(
-                        plan,
+                        override.applyTo(plan),
                         () ->
                                 terminal()
                                         .confirmSpec(

@@ -62,6 +62,7 @@ public abstract class ChangeCommand extends BaseCommand {
             PlanView.print(terminal, plan);
             plan.requireAllowed();
         }
+        plan.requireNoKnownFault(terminal);
         if (change.dryRun) {
             plan.requireUnblocked();
             PlanView.printDryRun(terminal, plan, output.format);

@@ -60,7 +60,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     public List<String> repeatedWith(List<String> added) {
         OptionSpec option =
                 added.isEmpty() ? null : commandLine.getCommandSpec().findOption(added.getFirst());
-        if (option == null || (option.arity().max() == 0 && !offers(added.getFirst()))) {
+        if (option == null || (option.arity().max() == 0 && !offers(added))) {
             return wordsWithout(Set.of());
         }
         String name = option.longestName();
@@ -69,9 +69,16 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     }
 
     @Override
-    public boolean offers(String option) {
-        OptionSpec found = commandLine.getCommandSpec().findOption(option);
-        return found != null && found.originalStringValues().isEmpty();
+    public boolean offers(List<String> added) {
+        OptionSpec found = commandLine.getCommandSpec().findOption(added.getFirst());
+        if (found == null) {
+            return false;
+        }
+        // Each safety check has its own override.
+        if (added.getFirst().equals("--override")) {
+            return !found.originalStringValues().contains(added.get(1));
+        }
+        return found.originalStringValues().isEmpty();
     }
 
     /// Returns the renderer for commands that use the store in the spec.

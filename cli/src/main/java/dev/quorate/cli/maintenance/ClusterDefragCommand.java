@@ -2,6 +2,7 @@ package dev.quorate.cli.maintenance;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterArgument;
+import dev.quorate.cli.option.OverrideOptions;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ import java.util.Optional;
         })
 public final class ClusterDefragCommand extends ChangeCommand {
     @Mixin private ClusterArgument option;
+    @Mixin private OverrideOptions override;
 
     @Option(
             names = "--threshold",
@@ -47,6 +49,7 @@ public final class ClusterDefragCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        override.allowOnlyPreflight(spec.commandLine());
         if (!threshold.matches("([0-9]{1,2}|100)%?")) {
             throw usageError("--threshold must be a whole percentage from 0 to 100");
         }
@@ -60,7 +63,7 @@ public final class ClusterDefragCommand extends ChangeCommand {
                                     Integer.parseInt(threshold.replace("%", "")),
                                     Optional.ofNullable(compact),
                                     terminal());
-            return execute(plan, prompt("Apply"), subject(cluster));
+            return execute(override.applyTo(plan), prompt("Apply"), subject(cluster));
         }
     }
 }

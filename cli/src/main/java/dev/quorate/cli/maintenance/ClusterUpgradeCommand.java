@@ -37,7 +37,7 @@ public final class ClusterUpgradeCommand extends ChangeCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var target = EtcdVersionOption.parse("VERSION", version, spec.commandLine());
-        var reason = override.reasonFor(SafetyCheck.QUORUM_MARGIN, spec.commandLine());
+        var reason = override.reasonBesidePreflight(SafetyCheck.QUORUM_MARGIN, spec.commandLine());
         try (var cluster = clusters().openFor(option.required(), Capability.PROVISION)) {
             awaitReady(cluster);
             var plan = services().rollouts().planUpgrade(cluster, target, reason, terminal());
@@ -47,7 +47,8 @@ public final class ClusterUpgradeCommand extends ChangeCommand {
                                 "note:  the binaries are installed and a backup is taken before a"
                                         + " member is stopped");
             }
-            return execute(plan, prompt("Change to etcd " + target), subject(cluster));
+            return execute(
+                    override.applyTo(plan), prompt("Change to etcd " + target), subject(cluster));
         }
     }
 }

@@ -1,6 +1,7 @@
 package dev.quorate.cli.member;
 
 import dev.quorate.SafetyCheck;
+import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -13,6 +14,7 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// The base class of the commands that start, stop and restart members.
 abstract class MemberProcessCommand extends ChangeCommand {
@@ -32,19 +34,21 @@ abstract class MemberProcessCommand extends ChangeCommand {
                 verb + " " + (members.isEmpty() ? "all members" : String.join(", ", members));
         return run(
                 action,
-                override.reasonFor(SafetyCheck.QUORUM_MARGIN, spec.commandLine()),
+                override.reasonBesidePreflight(SafetyCheck.QUORUM_MARGIN, spec.commandLine()),
+                override::applyTo,
                 prompt(question));
     }
 
     final int run(
             MemberService.ProcessAction action,
             Optional<String> overrideReason,
+            UnaryOperator<ChangePlan> adjust,
             Confirmation confirmation)
             throws IOException, InterruptedException {
         try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
             var plan = services().members().plan(cluster, action, members, overrideReason);
-            return execute(plan, confirmation, subject(cluster));
+            return execute(adjust.apply(plan), confirmation, subject(cluster));
         }
     }
 }

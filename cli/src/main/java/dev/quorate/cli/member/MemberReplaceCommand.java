@@ -2,6 +2,7 @@ package dev.quorate.cli.member;
 
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.manager.spec.Capability;
 
 import org.jspecify.annotations.Nullable;
@@ -41,14 +42,18 @@ public final class MemberReplaceCommand extends ChangeCommand {
     private @Nullable String host;
 
     @Mixin private ClusterOption option;
+    @Mixin private OverrideOptions override;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        override.allowOnlyPreflight(spec.commandLine());
         try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
             var plan = services().members().planReplace(cluster, member, host);
             return execute(
-                    plan, prompt("Replace " + member), "Member %s replaced".formatted(member));
+                    override.applyTo(plan),
+                    prompt("Replace " + member),
+                    "Member %s replaced".formatted(member));
         }
     }
 }

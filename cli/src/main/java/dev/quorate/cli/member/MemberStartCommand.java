@@ -6,6 +6,7 @@ import picocli.CommandLine.Command;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// Implements `quorate member start`.
 @Command(
@@ -19,6 +20,10 @@ public final class MemberStartCommand extends MemberProcessCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        return run(MemberService.ProcessAction.START, Optional.empty(), Confirmation.NONE);
+        return run(
+                MemberService.ProcessAction.START,
+                Optional.empty(),
+                UnaryOperator.identity(),
+                Confirmation.NONE);
     }
 }

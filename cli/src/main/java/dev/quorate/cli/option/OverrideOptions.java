@@ -1,6 +1,7 @@
 package dev.quorate.cli.option;
 
 import dev.quorate.SafetyCheck;
+import dev.quorate.app.cluster.ChangePlan;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -40,6 +41,25 @@ public final class OverrideOptions {
         return among(List.of(check), commandLine).isEmpty()
                 ? Optional.empty()
                 : Optional.of(reason());
+    }
+
+    /// Like [#reasonFor], for a command that also offers [SafetyCheck#PREFLIGHT].
+    public Optional<String> reasonBesidePreflight(SafetyCheck check, CommandLine commandLine) {
+        boolean overridden =
+                among(List.of(check, SafetyCheck.PREFLIGHT), commandLine).contains(check);
+        return overridden ? Optional.of(reason()) : Optional.empty();
+    }
+
+    /// Rejects any override other than [SafetyCheck#PREFLIGHT].
+    public void allowOnlyPreflight(CommandLine commandLine) {
+        var _ = among(List.of(SafetyCheck.PREFLIGHT), commandLine);
+    }
+
+    /// Returns the plan with the preflight overridden, if the operator has asked for that.
+    public ChangePlan applyTo(ChangePlan plan) {
+        return checks.contains(SafetyCheck.PREFLIGHT.toString())
+                ? plan.overridingPreflight(reason())
+                : plan;
     }
 
     /// Returns the checks that the operator has overridden.

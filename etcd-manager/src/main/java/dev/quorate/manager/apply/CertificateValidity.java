@@ -52,6 +52,12 @@ public final class CertificateValidity {
                 : CertificateStatus.ofExternal(client.get().certFile(), now).stream().toList();
     }
 
+    /// Like [#read], without the peer certificates, which Quorate's own connections do not use.
+    public static List<Usable> readForClients(ClusterSpec spec, ClusterPki pki, Instant now)
+            throws IOException {
+        return read(spec, pki, now).stream().filter(each -> each.kind() != Kind.PEER).toList();
+    }
+
     /// Returns the first invalid certificate on disk, or else one that a member served.
     ///
     /// Members on unreachable hosts are ignored. `certs renew` skips them, so they would block

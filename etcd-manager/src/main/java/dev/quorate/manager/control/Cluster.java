@@ -10,6 +10,7 @@ import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.HostClaims;
 import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberCertificates;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
@@ -133,6 +134,11 @@ public final class Cluster implements AutoCloseable {
                             }
 
                             @Override
+                            public Optional<MemberPreflight> preflight() throws IOException {
+                                return Optional.of(Cluster.this.preflight());
+                            }
+
+                            @Override
                             public DataDiagnosis diagnosis() {
                                 return adopted ? nodes().diagnosis() : diagnosis;
                             }
@@ -193,7 +199,17 @@ public final class Cluster implements AutoCloseable {
     ///
     /// @param command the command line, shown to others who find the cluster locked
     /// @param timeout the time after which the operation stops between two steps
-    public record Request(Intent intent, String command, String user, Duration timeout) {}
+    /// @param overridesPreflight whether the operator has overridden the [MemberPreflight]
+    public record Request(
+            Intent intent,
+            String command,
+            String user,
+            Duration timeout,
+            boolean overridesPreflight) {
+        public Request(Intent intent, String command, String user, Duration timeout) {
+            this(intent, command, user, timeout, false);
+        }
+    }
 
     /// Returns the client certificate that Quorate uses to connect to the members.
     public static ClientCredentials tls(ClusterPki pki) {
@@ -410,6 +426,16 @@ public final class Cluster implements AutoCloseable {
     public ClusterView observeForStatus(Duration deadline, Duration retry)
             throws IOException, InterruptedException {
         return observer.observe(spec(), deadline, retry, Observer.Purpose.STATUS);
+    }
+
+    /// Returns the checks that precede the stop of a member, or a rewrite of its database.
+    public MemberPreflight preflight() throws IOException {
+        MemberPreflight.NodeInspection inspection =
+                view ->
+                        observer instanceof AdoptedObserver adopted
+                                ? adopted.addNodes(view, Observer.Purpose.CHANGE)
+                                : view;
+        return new MemberPreflight(spec(), pki(), etcd, inspection, clock);
     }
 
     /// Returns the context for operations.

@@ -12,6 +12,7 @@ import dev.quorate.manager.apply.IdentityTemplate;
 import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberCertificates;
 import dev.quorate.manager.apply.MemberFlags;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.MemberVersions;
 import dev.quorate.manager.apply.MembershipChanger;
 import dev.quorate.manager.apply.OperationListener;
@@ -86,6 +87,11 @@ public record ClusterContext(
 
         /// Returns empty if no other manager can exist.
         default Optional<ManagerFence> fence() {
+            return Optional.empty();
+        }
+
+        /// Returns empty if the members have no certificates and no logins.
+        default Optional<MemberPreflight> preflight() throws IOException {
             return Optional.empty();
         }
 
@@ -255,6 +261,7 @@ public record ClusterContext(
                                 mergeAppliedIndexes(indexes, view);
                                 return subject.diagnosis().examineNow(view, opened.startedHosts());
                             },
+                            opened,
                             RunControl.of(lock),
                             lock,
                             binaries,
@@ -280,7 +287,8 @@ public record ClusterContext(
     /// An operation that is open for writing.
     ///
     /// @param at the time of the original request
-    record Opened(Journal.Writer writer, Instant at) {
+    /// @param waived whether the [MemberPreflight] must not refuse its steps
+    record Opened(Journal.Writer writer, Instant at, boolean waived) {
         /// Returns the host of each start that this run has completed.
         List<String> startedHosts() {
             var started = new ArrayList<String>();
@@ -343,7 +351,7 @@ public record ClusterContext(
                     run(
                             request,
                             lock,
-                            new Opened(writer, now),
+                            new Opened(writer, now, /* waived= */ true),
                             () -> observeHosts(spec),
                             executor,
                             listener);
@@ -383,6 +391,7 @@ public record ClusterContext(
                         executor,
                         Optional.empty(),
                         subject.fence(),
+                        preflightOf(opened),
                         RunControl.of(lock),
                         steady,
                         listener)
@@ -407,6 +416,7 @@ public record ClusterContext(
         lock.check();
         var journal = state.journal();
         var unfinished = journal.open();
+        boolean waived = request.overridesPreflight() || continues(unfinished, request.intent());
         Optional<Integer> members =
                 request.intent().setsVoterCount() ? spec.desiredMembers() : Optional.empty();
         var resumed =
@@ -429,13 +439,34 @@ public record ClusterContext(
                                 request.command(),
                                 lock.epoch(),
                                 openedAt),
-                openedAt);
+                openedAt,
+                waived);
+    }
+
+    /// Returns whether an intent resumes or reverts the interrupted operation, which may have left
+    /// a member stopped.
+    public boolean continuesInterrupted(Intent intent) throws IOException {
+        return continues(state.journal().open(), intent);
+    }
+
+    private static boolean continues(Optional<Operation> unfinished, Intent asked) {
+        if (unfinished.isEmpty()) {
+            return false;
+        }
+        Intent interrupted = unfinished.get().intent();
+        return interrupted.equals(asked)
+                || (interrupted instanceof Intent.Rollout && asked instanceof Intent.Rollout);
+    }
+
+    private Optional<MemberPreflight> preflightOf(Opened opened) throws IOException {
+        return opened.waived() ? Optional.empty() : subject.preflight();
     }
 
     /// @param steady the clock for timeouts; certificates use the wall clock
     OperationRunner runner(
             ClusterSpec spec,
             OperationRunner.ViewSupplier views,
+            Opened opened,
             RunControl turn,
             HeldLock lock,
             ClusterReconciler.Binaries binaries,
@@ -448,7 +479,15 @@ public record ClusterContext(
                         ? subject.adopted().get().executor(spec)
                         : executor(spec.requireManaged(), lock, binaries, restoredData);
         return new OperationRunner(
-                spec, views, executor, subject.hook(spec), subject.fence(), turn, steady, listener);
+                spec,
+                views,
+                executor,
+                subject.hook(spec),
+                subject.fence(),
+                preflightOf(opened),
+                turn,
+                steady,
+                listener);
     }
 
     private StepRunner executor(

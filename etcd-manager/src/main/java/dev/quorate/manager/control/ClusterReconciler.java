@@ -484,6 +484,7 @@ public final class ClusterReconciler implements ClusterMonitor {
                 cluster.runner(
                         wanted,
                         () -> observe(spec, Observer.Purpose.CHANGE),
+                        opened,
                         runControl(lock, request.intent(), steady),
                         lock,
                         binaries,

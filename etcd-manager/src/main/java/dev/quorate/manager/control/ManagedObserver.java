@@ -1,7 +1,9 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.observe.ClusterView;
@@ -91,9 +93,27 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
         if (needsNoTls) {
             return preview;
         }
-        return CertificateValidity.check(
-                        wanted, CertificateValidity.read(wanted, pki, now), view, now)
+        List<Usable> certificates = CertificateValidity.read(wanted, pki, now);
+        List<Usable> forClients = CertificateValidity.readForClients(wanted, pki, now);
+        boolean connects = CertificateValidity.check(wanted, forClients, view, now).isEmpty();
+        if (connects && mayIgnorePeerCertificates(intent, preview)) {
+            return preview;
+        }
+        return CertificateValidity.check(wanted, certificates, view, now)
                 .map(refusal -> new PlanPreview(steps, refusal))
                 .orElse(preview);
+    }
+
+    /// Returns true if the [MemberPreflight] decides about them, which an operator can override, or
+    /// if the plan changes nothing or may finish an interrupted operation.
+    private boolean mayIgnorePeerCertificates(Intent intent, PlanPreview preview)
+            throws IOException {
+        if (preview.end() instanceof Decision.Refuse) {
+            return false;
+        }
+        return preview.steps().isEmpty()
+                || preview.steps().stream()
+                        .anyMatch(next -> MemberPreflight.guards(intent, next.step()))
+                || state.journal().open().isPresent();
     }
 }

@@ -8,6 +8,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.ManagerFence;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.StepOutcome;
 import dev.quorate.manager.apply.StepOutcome.Applied;
@@ -23,6 +24,7 @@ import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
@@ -34,6 +36,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -63,6 +66,7 @@ final class OperationRunner {
     private final StepRunner executor;
     private final Optional<EndpointsHook> hook;
     private final Optional<ManagerFence> fence;
+    private final Optional<MemberPreflight> preflight;
     private final RunControl turn;
     private final Clock clock;
     private final OperationListener listener;
@@ -137,6 +141,7 @@ final class OperationRunner {
             StepRunner executor,
             Optional<EndpointsHook> hook,
             Optional<ManagerFence> fence,
+            Optional<MemberPreflight> preflight,
             RunControl turn,
             Clock clock,
             OperationListener listener) {
@@ -145,6 +150,7 @@ final class OperationRunner {
         this.executor = executor;
         this.hook = hook;
         this.fence = fence;
+        this.preflight = preflight;
         this.turn = turn;
         this.clock = clock;
         this.listener = listener;
@@ -187,6 +193,7 @@ final class OperationRunner {
         var begun = clock.instant();
         var failures = 0;
         var waitingFor = "";
+        var checked = new HashSet<PlanStep>();
         while (!turn.shouldYield()) {
             var observedAt = clock.nanos();
             var view = views.observe();
@@ -201,6 +208,18 @@ final class OperationRunner {
                     continue;
                 }
                 decision = admitted.get();
+            }
+            if (preflight.isPresent()
+                    && decision instanceof Proceed next
+                    && MemberPreflight.guards(intent, next.step())
+                    && checked.add(next.step())) {
+                List<Refuse> faults =
+                        preflight.get().check(intent, List.of(next.step()), view).faults();
+                if (faults.isEmpty()) {
+                    // The checks took time, so the step needs a new view.
+                    continue;
+                }
+                decision = faults.getFirst();
             }
             if (hook.isPresent() && !deposed(view)) {
                 turn.check();

@@ -1,5 +1,7 @@
 package dev.quorate.manager.replace;
 
+import dev.quorate.OperatorException;
+
 import java.io.IOException;
 
 /// A prerequisite is one condition of an in-place restore that can be checked before the restore.
@@ -14,6 +16,15 @@ public record Prerequisite(String subject, boolean readOnly, Check check) {
 
     public static Prerequisite readOnly(String subject, Check check) {
         return new Prerequisite(subject, true, check);
+    }
+
+    /// Returns a prerequisite that is already known to fail with this error.
+    public static Prerequisite unmet(String subject, OperatorException error) {
+        return readOnly(
+                subject,
+                () -> {
+                    throw error;
+                });
     }
 
     public static Prerequisite withSideEffects(String subject, Check check) {

@@ -9,6 +9,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -288,6 +289,12 @@ public final class ModelSite implements AutoCloseable {
     public Runnable cutManagement(int host) {
         world.network().cutManagement(host - 1, 1);
         return () -> world.network().cutManagement(host - 1, -1);
+    }
+
+    /// Raises the NOSPACE alarm for a host's member. It lasts until it is disarmed.
+    public void fillDatabase(int host) {
+        var member = new MemberId(served(host).memberId());
+        world.alarms().add(new World.ActiveAlarm(member, "NOSPACE", world.now()));
     }
 
     /// Fills the disk of a host, and returns the action that frees it.

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 ///   ignored.
 /// @param configured false for an installation that only backs up. The first entry of `missing`
 ///   then says why Quorate cannot restore it in place.
-/// @param notChecked the checks that were left out, because they are not read-only
+/// @param notChecked the checks that were left out, because they are not read-only or had no result
 public record RestoreReadiness(
         int format,
         Instant at,
@@ -113,6 +113,21 @@ public record RestoreReadiness(
                 spec,
                 configured,
                 Stream.concat(missing.stream(), unchecked).toList(),
+                notChecked);
+    }
+
+    /// Returns the result with a problem that has appeared since the check. A result that is not
+    /// `ready` is kept.
+    public RestoreReadiness refutedBy(String problem, Instant now) {
+        if (!ready()) {
+            return this;
+        }
+        return new RestoreReadiness(
+                format,
+                now,
+                spec,
+                configured,
+                List.of(new Missing(problem, Remedy.NONE, true)),
                 notChecked);
     }
 

@@ -15,12 +15,12 @@ import dev.quorate.app.certs.AutomaticRenewal;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.IncompleteLifecycle;
-import dev.quorate.app.status.PresentedCertificates;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.manager.apply.MemberPreflight;
+import dev.quorate.manager.apply.PresentedCertificates;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
@@ -378,7 +378,7 @@ public record AutomationService(
     public Optional<String> snapshotsDenied(StoredClusterState state, ClusterView view)
             throws InterruptedException {
         try (var cluster = open(state)) {
-            return StatusService.snapshotsDenied(cluster, view, Cluster.PROBE_TIMEOUT);
+            return MemberPreflight.rootDenied(cluster.etcd(), view, Cluster.PROBE_TIMEOUT);
         } catch (IOException | OperatorException _) {
             // An unreadable state has its own condition.
             return Optional.empty();
@@ -389,7 +389,7 @@ public record AutomationService(
     public PresentedCertificates servedCertificates(StoredClusterState state, ClusterView view)
             throws InterruptedException {
         try (var cluster = open(state)) {
-            return PresentedCertificates.read(cluster, view, Probes.CONFIRM);
+            return PresentedCertificates.read(cluster.spec(), cluster.etcd(), view, Probes.CONFIRM);
         } catch (IOException | OperatorException unreadable) {
             return new PresentedCertificates(
                     List.of(), List.of(String.valueOf(unreadable.getMessage())));

@@ -5,11 +5,11 @@ import dev.quorate.Stopwatch;
 import dev.quorate.app.Errors;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.LiveStatus.Probe;
-import dev.quorate.app.status.StatusService;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.observe.ClusterView;
@@ -148,6 +148,6 @@ public final class RemoteProbes implements ClusterAssignment.Probes {
             throws InterruptedException {
         return new ClusterFacts.Checks(
                 view.hasLateProbe() && ProcessorTime.SYSTEM.starved(),
-                StatusService.snapshotsDenied(cluster, view, TIMEOUT));
+                MemberPreflight.rootDenied(cluster.etcd(), view, TIMEOUT));
     }
 }

@@ -3,12 +3,12 @@ package dev.quorate.app.certs;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.certs.CertificateInfo.Problem;
-import dev.quorate.app.status.PresentedCertificates;
-import dev.quorate.app.status.rules.OwnerRenewal;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.RenewalPolicy;
 import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.apply.OwnerRenewal;
+import dev.quorate.manager.apply.PresentedCertificates;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.Probes;
@@ -27,7 +27,8 @@ final class AdoptedCertificates {
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
         ClusterView view = cluster.observeForStatus(timeout, Probes.CONFIRM);
-        PresentedCertificates members = PresentedCertificates.read(cluster, view, timeout);
+        PresentedCertificates members =
+                PresentedCertificates.read(cluster.spec(), cluster.etcd(), view, timeout);
         var certificates = new ArrayList<>(members.served());
         certificates.addAll(CertificateValidity.read(cluster.spec(), cluster.pki(), view.at()));
 

@@ -26,8 +26,11 @@ public record CaRotationService(ChangeService changes, InstantSource clock) {
     ///   rotation is finished
     /// @param brokenClients the issued client certificates that stop working
     /// @param bundle the file with the old and the new client CA
-    public record Plan(
-            ChangePlan change, boolean outage, List<String> brokenClients, Path bundle) {}
+    public record Plan(ChangePlan change, boolean outage, List<String> brokenClients, Path bundle) {
+        public Plan with(ChangePlan other) {
+            return new Plan(other, outage, brokenClients, bundle);
+        }
+    }
 
     /// @param first `STARTING`, `SWITCHING` or `ROLLING_BACK`
     /// @throws OperatorException [Failure#REFUSED] if the command does not fit the progress of the

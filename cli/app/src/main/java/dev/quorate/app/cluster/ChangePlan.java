@@ -1,11 +1,19 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.Failure;
+import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
+import dev.quorate.SafetyCheck;
+import dev.quorate.ShellText;
+import dev.quorate.app.Caller;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.Decision.Converged;
+import dev.quorate.manager.plan.model.Decision.Proceed;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -21,6 +29,7 @@ import java.util.Optional;
 /// @param desired the spec to converge on, which is stored before the first step
 /// @param command the command line after `quorate`, for the journal and the lock
 /// @param unfinishedDestroy present if an earlier `cluster destroy` did not finish
+/// @param overridesPreflight whether the operator has overridden [SafetyCheck#PREFLIGHT]
 public record ChangePlan(
         Cluster cluster,
         Intent intent,
@@ -28,7 +37,60 @@ public record ChangePlan(
         ClusterSpec desired,
         String command,
         PlanPreview preview,
-        Optional<Refuse> unfinishedDestroy) {
+        Optional<Refuse> unfinishedDestroy,
+        boolean overridesPreflight) {
+    public ChangePlan(
+            Cluster cluster,
+            Intent intent,
+            ClusterSpec current,
+            ClusterSpec desired,
+            String command,
+            PlanPreview preview,
+            Optional<Refuse> unfinishedDestroy) {
+        this(cluster, intent, current, desired, command, preview, unfinishedDestroy, false);
+    }
+
+    /// Returns this plan with the preflight overridden. The history records the reason.
+    public ChangePlan overridingPreflight(String reason) {
+        String override =
+                ShellText.arguments(
+                        List.of(
+                                "--override",
+                                SafetyCheck.PREFLIGHT.toString(),
+                                "--reason",
+                                reason));
+        return new ChangePlan(
+                cluster,
+                intent,
+                current,
+                desired,
+                command + override,
+                preview,
+                unfinishedDestroy,
+                true);
+    }
+
+    /// Runs the [MemberPreflight] for the planned steps. The operation repeats it before each step.
+    ///
+    /// @param notices receives what could not be checked, and the faults that do not refuse the
+    ///   change
+    /// @throws OperatorException [Failure#REFUSED] for a fault, unless the change is a resume or
+    ///   the operator has overridden the preflight
+    public void requireNoKnownFault(NoticeListener notices)
+            throws IOException, InterruptedException {
+        List<PlanStep> steps = preview.steps().stream().map(Proceed::step).toList();
+        if (steps.stream().anyMatch(step -> MemberPreflight.guards(intent, step))) {
+            boolean waived = overridesPreflight || cluster.context().continuesInterrupted(intent);
+            ClusterView view = cluster.observeWithHosts(Cluster.PROBE_TIMEOUT);
+            cluster.preflight().check(intent, steps, view).require(waived, notices);
+        }
+    }
+
+    Cluster.Request request(Caller caller, Timeouts timeouts) {
+        return new Cluster.Request(
+                intent, command, caller.user(), timeouts.operation(), overridesPreflight);
+    }
+
     /// Returns the fields of the stored spec that the plan changes.
     public List<SpecDiff.Change> changes() {
         return SpecDiff.between(current, desired);

@@ -172,9 +172,7 @@ public record ChangeService(
             return new RolloutRun(installer, repositories, this)
                     .apply(plan, rollout, timeouts, caller, progress);
         }
-        var request =
-                new Cluster.Request(
-                        plan.intent(), plan.command(), caller.user(), timeouts.operation());
+        Cluster.Request request = plan.request(caller, timeouts);
         return run(
                 plan.cluster(), request, plan.current(), plan.desired(), timeouts.lock(), progress);
     }

@@ -62,8 +62,7 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
                                                 .with("--", "auth", "enable")));
             }
         }
-        var request =
-                new Cluster.Request(rollout, plan.command(), caller.user(), timeouts.operation());
+        Cluster.Request request = plan.request(caller, timeouts);
         var result =
                 changes.run(
                         cluster,

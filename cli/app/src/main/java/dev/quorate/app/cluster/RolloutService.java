@@ -5,7 +5,6 @@ import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
-import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.manager.apply.StepExecutor;
@@ -42,9 +41,6 @@ import java.util.stream.Stream;
 /// unfinished. New flags are stored last, so that the daemon never starts a member with untested
 /// flags.
 public record RolloutService(EtcdInstaller installer, ChangeService changes) {
-    /// Room for two WAL segments. A member that falls behind also receives a copy of the database.
-    private static final long FREE_BYTES_MIN = 128L << 20;
-
     /// Fewer voters cannot keep quorum while one restarts.
     private static final int VOTERS_MIN = 3;
 
@@ -95,9 +91,7 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
         if (refusal.isEmpty()) {
             refusal = removedFlags(installer, spec, target, progress);
         }
-        if (refusal.isEmpty() && from.isPresent()) {
-            refusal = lowDiskSpace(cluster, view);
-        }
+
         if (refusal.isPresent()) {
             return refused(cluster, intent, spec, command, refusal.get());
         }
@@ -209,35 +203,6 @@ public record RolloutService(EtcdInstaller installer, ChangeService changes) {
                                         .with("-f", "FILE")
                                         .comment("after changing spec.etcd.flags in FILE")
                                         .then(UpgradePath.command(spec.name(), target))));
-    }
-
-    private static Optional<Refuse> lowDiskSpace(Cluster cluster, ClusterView view)
-            throws IOException, InterruptedException {
-        for (var host : memberHosts(view)) {
-            var needed = FREE_BYTES_MIN + host.answered().map(status -> status.dbSize()).orElse(0L);
-            var free =
-                    cluster.hosts()
-                            .inspect(host.spec(), Cluster.PROBE_TIMEOUT)
-                            .map(facts -> facts.freeBytes())
-                            .orElse(-1L);
-            if (free >= 0 && free < needed) {
-                return Optional.of(
-                        new Refuse(
-                                ErrorCode.UPGRADE_UNSUPPORTED,
-                                "cannot change the etcd version: %s on host %s has %s free, and needs %s"
-                                        .formatted(
-                                                host.spec().dataDir(),
-                                                host.name(),
-                                                Text.size(free),
-                                                Text.size(needed)),
-                                Remedy.check("free disk space, then run the same command again")
-                                        .then(
-                                                Subcommand.MEMBER_QUARANTINE_LIST
-                                                        .on(cluster.name())
-                                                        .comment("quarantined data uses space"))));
-            }
-        }
-        return Optional.empty();
     }
 
     static List<HostView> memberHosts(ClusterView view) {

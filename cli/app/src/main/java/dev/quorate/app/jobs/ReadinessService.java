@@ -214,7 +214,8 @@ public record ReadinessService(
             this.depth = depth;
         }
 
-        void runAll(List<Prerequisite> prerequisites) throws InterruptedException {
+        void runAll(List<Prerequisite> prerequisites, List<String> unchecked)
+                throws InterruptedException {
             for (Prerequisite prerequisite : prerequisites) {
                 if (prerequisite.readOnly()) {
                     run(prerequisite);
@@ -232,6 +233,7 @@ public record ReadinessService(
                     notChecked.add(prerequisite.subject());
                 }
             }
+            notChecked.addAll(unchecked);
         }
 
         /// Returns whether the prerequisite is met.

@@ -17,7 +17,9 @@ import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
+import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 
@@ -100,10 +102,12 @@ public record LoadTestService(ChangeService changes) {
                                             .with("--compact")
                                             .comment("free space first")));
         }
-        var leader =
-                failover
-                        ? Optional.of(stoppableLeader(cluster, view).member().label())
-                        : Optional.<String>empty();
+        Optional<String> leader = Optional.empty();
+        if (failover) {
+            MemberView stopped = stoppableLeader(cluster, view);
+            requireRestartable(cluster, stopped, view);
+            leader = Optional.of(stopped.member().label());
+        }
         return new Plan(
                 cluster.name(),
                 "/quorate-loadtest/%s/".formatted(UUID.randomUUID()),
@@ -111,6 +115,20 @@ public record LoadTestService(ChangeService changes) {
                 duration,
                 growth,
                 leader);
+    }
+
+    /// A test is never a reason to risk a member, so there is no override.
+    private static void requireRestartable(Cluster cluster, MemberView member, ClusterView view)
+            throws IOException, InterruptedException {
+        String host = member.host().orElseThrow().name();
+        var stop = new PlanStep.StopMember(host, member.member().label());
+        List<Refuse> faults =
+                cluster.preflight()
+                        .check(new Intent.Restart(List.of(host), true), List.of(stop), view)
+                        .faults();
+        if (!faults.isEmpty()) {
+            throw faults.getFirst().error();
+        }
     }
 
     private static MemberView stoppableLeader(Cluster cluster, ClusterView view) {

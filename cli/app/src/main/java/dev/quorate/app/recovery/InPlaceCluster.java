@@ -129,7 +129,7 @@ record InPlaceCluster(
         refuseIf(
                 CertificateValidity.check(
                         spec,
-                        CertificateValidity.read(spec, cluster.pki(), view.at()),
+                        CertificateValidity.readForClients(spec, cluster.pki(), view.at()),
                         view,
                         view.at()));
         return view;

@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Stopwatch;
@@ -23,6 +24,7 @@ import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.V2Keys;
@@ -89,6 +91,9 @@ public final class InPlacePlanner implements Closeable {
 
     /// The highest revision that a member has reported to this command.
     private long observedRevision;
+
+    /// Whether the operator has seen a plan. Members may have been stopped since.
+    private boolean planned;
 
     /// The options that all three commands share.
     ///
@@ -466,6 +471,10 @@ public final class InPlacePlanner implements Closeable {
         notes.addAll(cluster.specChanges(version, binaries.installer()));
         try {
             requireToBegin(layout.request(), source);
+            if (!planned) {
+                knownFaults(source).require(waivesFaults(request), cluster.progress());
+                planned = true;
+            }
         } catch (OperatorException refused) {
             throw RestoreReadiness.refute(cluster.handle(), refused);
         }
@@ -577,6 +586,29 @@ public final class InPlacePlanner implements Closeable {
         } catch (OperatorException refused) {
             throw RestoreReadiness.refute(cluster.handle(), refused);
         }
+    }
+
+    /// Repeats the check for known faults after the prompt, before any member is stopped.
+    void requireNoNewFault(Work confirmed) throws IOException, InterruptedException {
+        if (!waivesFaults(confirmed.request())) {
+            knownFaults(confirmed.source()).require(/* waived= */ false, new NoticeListener() {});
+        }
+    }
+
+    private MemberPreflight.Findings knownFaults(RestoreService.Plan source)
+            throws IOException, InterruptedException {
+        if (cluster.renewing()) {
+            // No etcd runs, and the rebuild of the nodes reports their certificates.
+            return MemberPreflight.Findings.NONE;
+        }
+        return preflight().knownFaults(view, restorePlan(source).point().chain().base().manifest());
+    }
+
+    /// No fault may leave the operator in an unfinished or unwanted restore.
+    private boolean waivesFaults(Request request) {
+        return request.kind() == Request.Kind.UNDO
+                || cluster.restoring()
+                || cluster.options().overrides().contains(SafetyCheck.PREFLIGHT);
     }
 
     private RestorePreflight preflight() {

@@ -143,6 +143,7 @@ public final class InPlaceRun {
             try {
                 Optional<InPlaceResult.Recovered> recovered = Optional.empty();
                 if (!confirmed.resumed()) {
+                    planner.requireNoNewFault(confirmed.work().orElseThrow());
                     recovered =
                             begin(replacement, source, confirmed.work().orElseThrow()).recovered();
                 }

@@ -12,6 +12,7 @@ import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.recovery.InPlacePlanner.Options;
 import dev.quorate.app.restore.RestorePreflight;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.plan.model.Intent;
@@ -25,6 +26,7 @@ import dev.quorate.restore.kubeadm.FileReview;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -85,12 +87,25 @@ public record InPlaceService(
             RestorePlan plan = backup.inPlaceOf(opened.version());
             Intent.Restore request =
                     opened.layout(plan.version(), clusters.registry(), opened.view()).request();
-            checks.run(preflight.toBegin(driver, request, plan, SnapshotRebuilder.bytesMax(plan)));
+            var all =
+                    new ArrayList<>(
+                            preflight.toBegin(
+                                    driver, request, plan, SnapshotRebuilder.bytesMax(plan)));
+            MemberPreflight.Findings known = preflight.knownFaults(opened.view(), plan.base());
+            known.faults()
+                    .forEach(fault -> all.add(Prerequisite.unmet("the members", fault.error())));
+            checks.run(
+                    all,
+                    known.unchecked().isEmpty()
+                            ? List.of()
+                            : List.of("the certificates of some members"));
         }
     }
 
     /// Runs checks while the driver is open.
     public interface Checks {
-        void run(List<Prerequisite> prerequisites) throws InterruptedException;
+        /// @param unchecked the subjects that no check could read
+        void run(List<Prerequisite> prerequisites, List<String> unchecked)
+                throws InterruptedException;
     }
 }

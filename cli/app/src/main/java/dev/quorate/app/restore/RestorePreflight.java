@@ -7,9 +7,11 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.host.local.ScratchAccount;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Platform;
@@ -34,7 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Lists the prerequisites of an in-place restore. The restore, its dry run, drills and adoption
-/// all run this list, after the driver has placed the members. No check needs an answer from etcd.
+/// all run this list, after the driver has placed the members. No check fails because etcd is down.
 ///
 /// @param spec the spec of the restored members
 public record RestorePreflight(
@@ -63,6 +65,15 @@ public record RestorePreflight(
         all.add(driver.space(request.placements(), DiskSpaceCheck.memberBytes(databaseBytes)));
         all.addAll(toInstall(driver, request, plan.version()));
         return all;
+    }
+
+    /// Returns the faults that would keep the restored members from serving or from being verified.
+    /// Unlike the other prerequisites, these can be overridden.
+    ///
+    /// @param base the backup that is restored
+    public MemberPreflight.Findings knownFaults(ClusterView view, Manifest base)
+            throws IOException, InterruptedException {
+        return cluster.preflight().checkReplacement(view, base.auth().enabled());
     }
 
     /// Returns the prerequisites that remain once the data is staged.

@@ -88,10 +88,12 @@ record Diagnoser(Cluster cluster, ClusterView view) {
         // Recording a member ID is bookkeeping, not a repair.
         boolean repairsNothing =
                 preview.steps().stream().allMatch(next -> next.step() instanceof RecordMemberId);
-        // Neither a pause nor a member with other settings keeps `cluster apply` from repairing.
+        // Neither a pause, a full database nor a member with other settings keeps a command from
+        // repairing.
         if (repairsNothing
                 && preview.end() instanceof Refuse refuse
                 && refuse.code() != ErrorCode.PAUSED
+                && refuse.code() != ErrorCode.NOSPACE
                 && refuse.code() != ErrorCode.DRIFT) {
             // The operator is reading the status already.
             if (refuse.code() == ErrorCode.QUORUM_UNCONFIRMED

@@ -15,11 +15,11 @@ import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.apply.MemberPreflight;
+import dev.quorate.manager.apply.PresentedCertificates;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.V2Keys;
-import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.MemberId;
@@ -71,31 +71,14 @@ public record StatusService(
         var _ = V2Keys.refresh(cluster, view);
         var certificates =
                 new ArrayList<>(CertificateValidity.read(cluster.spec(), cluster.pki(), view.at()));
-        certificates.addAll(PresentedCertificates.read(cluster, view, Probes.BRIEF).served());
+        certificates.addAll(
+                PresentedCertificates.read(cluster.spec(), cluster.etcd(), view, Probes.BRIEF)
+                        .served());
         var checks =
                 new ClusterFacts.Checks(
                         view.hasLateProbe() && processor.starved(),
-                        snapshotsDenied(cluster, view, timeout));
+                        MemberPreflight.rootDenied(cluster.etcd(), view, timeout));
         return status(cluster, new LiveStatus.Probe(view, certificates, checks), indexes);
-    }
-
-    /// Returns etcd's error if it would deny a snapshot. HashKV needs the same permission as a
-    /// snapshot (`server/etcdserver/api/v3rpc/maintenance.go`, 3.4 to 3.7). etcd rejects a future
-    /// revision after that check, and before it reads any data.
-    public static Optional<String> snapshotsDenied(
-            Cluster cluster, ClusterView view, Duration timeout) throws InterruptedException {
-        Optional<MemberView> member =
-                view.voters().stream().filter(MemberView::healthy).findFirst();
-        try {
-            if (member.isPresent()) {
-                var _ = cluster.etcd().hash(member.get().endpoint(), Long.MAX_VALUE, timeout);
-            }
-        } catch (EtcdException rejected) {
-            if (rejected.kind() == EtcdException.Kind.DENIED) {
-                return Optional.ofNullable(rejected.getMessage());
-            }
-        }
-        return Optional.empty();
     }
 
     /// Returns whether probes that timed out suggest an outage, although the archive has just

@@ -2,11 +2,11 @@ package dev.quorate.daemon.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.app.status.PresentedCertificates;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.RenewalPolicy;
+import dev.quorate.manager.apply.PresentedCertificates;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;

@@ -125,6 +125,23 @@ public record BackupStatus(
                 time);
     }
 
+    /// Returns the status with a problem for which an in-place restore would be refused now.
+    public BackupStatus withRestoreObstacle(String problem) {
+        return new BackupStatus(
+                spec,
+                createdAt,
+                daemonRunning,
+                newest,
+                summary,
+                archiver,
+                archiving,
+                schedules,
+                drill,
+                readiness.map(last -> last.refutedBy(problem, now)),
+                secondary,
+                now);
+    }
+
     /// Returns the time up to which the archive has every write, if a restore can use it.
     public Optional<Instant> archivedUntil() {
         return usableArchive()

@@ -69,7 +69,7 @@ final class AvailabilityRules {
         for (String alarm : facts.view().alarms().keySet()) {
             Remedy remedy =
                     alarm.equals(Alarm.NOSPACE)
-                            ? Subcommand.CLUSTER_DEFRAG.on(facts.name())
+                            ? fullDatabaseRemedy(facts)
                             : corruptionRemedy(facts);
             conditions.add(
                     Condition.of(
@@ -79,6 +79,18 @@ final class AvailabilityRules {
                             .withRemedy(remedy));
         }
         return conditions;
+    }
+
+    /// A defragmentation needs every voter. One that has never responded has no remedy of its own.
+    private static Remedy fullDatabaseRemedy(ClusterFacts facts) {
+        Remedy defragment = Subcommand.CLUSTER_DEFRAG.on(facts.name());
+        if (!facts.view().partlyObserved()) {
+            return defragment;
+        }
+        return Remedy.check(
+                        "start the members whose health is unknown, or make them reachable from"
+                                + " this machine")
+                .then(defragment);
     }
 
     private static Remedy corruptionRemedy(ClusterFacts facts) {

@@ -11,6 +11,7 @@ import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Usable;
 import dev.quorate.certs.RenewalPolicy;
 import dev.quorate.manager.apply.CertificateValidity;
+import dev.quorate.manager.apply.OwnerRenewal;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ManagedSpec;
 

@@ -134,7 +134,9 @@ public final class StatusRules {
                         store.toString(),
                         !facts.spec().backup().recipients().isEmpty(),
                         protection.text()),
-                facts.backups(),
+                Obstacles.toRestore(facts, conditions)
+                        .map(facts.backups()::withRestoreObstacle)
+                        .orElse(facts.backups()),
                 new ClusterStatus.Certificates(expiry.map(Text::time)),
                 facts.manager()
                         .operation()
@@ -146,7 +148,9 @@ public final class StatusRules {
                                         holder.pid())),
                 automation,
                 CertificateRules.beforeOtherRemedies(facts)
-                        .or(() -> next(incidents, health, automation)));
+                        .or(() ->
+                                next(incidents, health, automation)
+                                        .map(remedy -> Obstacles.before(remedy, conditions))));
     }
 
     private static Optional<String> lineage(ClusterFacts facts) {

@@ -1,4 +1,4 @@
-package dev.quorate.app.status.rules;
+package dev.quorate.manager.apply;
 
 import dev.quorate.Remedy;
 import dev.quorate.ShellText;
@@ -29,7 +29,7 @@ public record OwnerRenewal(String cluster, ExternalSpec access) {
     }
 
     /// Returns empty if the issuer is unknown.
-    Optional<Remedy> command(Usable certificate) {
+    public Optional<Remedy> command(Usable certificate) {
         if (certificate.kind() == Kind.CLIENT) {
             return clientCommand();
         }

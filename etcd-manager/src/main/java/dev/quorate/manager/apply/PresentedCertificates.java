@@ -1,9 +1,8 @@
-package dev.quorate.app.status;
+package dev.quorate.manager.apply;
 
 import dev.quorate.certs.CertificateStatus;
 import dev.quorate.certs.CertificateStatus.Kind;
 import dev.quorate.certs.CertificateStatus.Usable;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
@@ -13,9 +12,9 @@ import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberUrls;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 
-import java.io.IOException;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -37,19 +36,20 @@ public record PresentedCertificates(List<Usable> served, List<String> unread) {
     private record Port(Kind kind, String owner, URI url, Optional<String> obstacle) {}
 
     /// Returns no certificates for a managed cluster, because the state has them.
-    public static PresentedCertificates read(Cluster cluster, ClusterView view, Duration timeout)
-            throws IOException, InterruptedException {
-        if (cluster.can(Capability.ISSUE_CERTIFICATES)) {
+    public static PresentedCertificates read(
+            ClusterSpec spec, Etcd etcd, ClusterView view, Duration timeout)
+            throws InterruptedException {
+        if (spec.can(Capability.ISSUE_CERTIFICATES)) {
             return new PresentedCertificates(List.of(), List.of());
         }
         List<Port> ports =
-                ports(cluster.spec().requireExternal(), view).stream()
+                ports(spec.requireExternal(), view).stream()
                         .filter(port -> port.url().getScheme().equals("https"))
                         .sorted(Comparator.comparing(Port::owner))
                         .toList();
         List<PresentedCertificates> results =
                 FanOut.threads(HANDSHAKES_MAX)
-                        .map(ports, port -> handshake(cluster.etcd(), port, view.at(), timeout));
+                        .map(ports, port -> handshake(etcd, port, view.at(), timeout));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
