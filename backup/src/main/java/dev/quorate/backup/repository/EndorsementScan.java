@@ -18,6 +18,7 @@ import dev.quorate.backup.log.segment.SegmentFormat;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DigestSet;
@@ -27,6 +28,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -198,7 +200,11 @@ public final class EndorsementScan {
         }
         if (source.address() instanceof StoreAddress.Directory(var root)) {
             // The owner of a file can set its modification time, but not its change time.
-            var changed = (FileTime) Files.getAttribute(root.resolve(key.text()), "unix:ctime");
+            Path file = root.resolve(key.text());
+            var changed =
+                    (FileTime)
+                            DirectoryCalls.in(root)
+                                    .get(() -> Files.getAttribute(file, "unix:ctime"));
             return !changed.toInstant().isBefore(leakedSince.get());
         }
         StoredObject stored =

@@ -2,6 +2,7 @@ package dev.quorate.backup.repository;
 
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
+import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.backup.store.fs.DirectoryFiles;
 import dev.quorate.backup.store.fs.DirectoryStore;
 import dev.quorate.backup.store.s3.PastS3Store;
@@ -46,7 +47,7 @@ public final class Stores {
     /// Creates the directory of a store that is one, but not its parents.
     public static void createDirectory(StoreAddress address) throws IOException {
         if (address instanceof StoreAddress.Directory(var path)) {
-            DirectoryFiles.createRoot(path);
+            DirectoryCalls.in(path).run(() -> DirectoryFiles.createRoot(path));
         }
     }
 

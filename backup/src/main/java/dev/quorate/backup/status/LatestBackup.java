@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
@@ -167,7 +168,8 @@ public record LatestBackup(
     public static void requireFolder(StoredClusterState state, StoreAddress address)
             throws IOException {
         if (!(address instanceof StoreAddress.Directory(var root))
-                || Files.isDirectory(root.resolve(state.name()))) {
+                || DirectoryCalls.in(root)
+                        .get(() -> Files.isDirectory(root.resolve(state.name())))) {
             return;
         }
         var folder = root.resolve(state.name());

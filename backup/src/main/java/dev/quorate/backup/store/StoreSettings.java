@@ -13,7 +13,7 @@ import java.util.Optional;
 ///   × (this + 1) for objects up to 50 GiB
 /// @param attempts the total number of attempts per call
 /// @param attemptTimeout for one attempt of a small call; uploads get more time according to their
-///   size
+///   size. In a directory, it is the limit for each step of a call.
 /// @param callTimeout for one call, including all attempts
 /// @param abandonedAfter the age at which a partial write counts as abandoned and is deleted; must
 ///   be much longer than any active upload

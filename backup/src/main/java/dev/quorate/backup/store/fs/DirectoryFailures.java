@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Text;
 
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 
 /// Translates the file system errors of a directory store into operator errors.
@@ -79,6 +81,15 @@ final class DirectoryFailures {
             full = full.with(detail.getKey(), detail.getValue());
         }
         return full;
+    }
+
+    static OperatorException timedOut(Path root, Duration limit) {
+        return ErrorCode.STORE_UNREACHABLE.error(
+                "the backup store %s did not respond within %s"
+                        .formatted(root, Text.duration(limit)),
+                "An object that was being written or deleted may still change, but never in part.",
+                Remedy.check(
+                        "check the file server or the disk (dmesg), then run the command again"));
     }
 
     static OperatorException missing(Path root) {

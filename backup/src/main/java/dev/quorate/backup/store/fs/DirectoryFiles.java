@@ -2,7 +2,6 @@ package dev.quorate.backup.store.fs;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import dev.quorate.Waiting;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.io.DurableFiles;
 
@@ -16,7 +15,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 
 /// Manages the paths under a store's root. They are private to the owner, created durably, and
-/// never outside the root.
+/// never outside the root. The methods may block, so they run inside [DirectoryCalls].
 public final class DirectoryFiles {
 
     private final Path root;
@@ -24,13 +23,13 @@ public final class DirectoryFiles {
     /// The root's file key when the store was opened; empty if it did not exist.
     private final Optional<Object> identity;
 
-    DirectoryFiles(Path root) {
+    DirectoryFiles(Path root, DirectoryCalls calls) {
         this.root = root;
-        this.identity = identity(root);
+        this.identity = calls.getUnchecked(() -> identity(root));
     }
 
     private static Optional<Object> identity(Path root) {
-        try (var _ = Waiting.on("the directory " + root)) {
+        try {
             return Optional.ofNullable(
                     Files.readAttributes(root, BasicFileAttributes.class).fileKey());
         } catch (IOException missing) {
@@ -56,11 +55,8 @@ public final class DirectoryFiles {
     }
 
     void requireRoot() {
-        // Each operation begins here, so this is where a hung network mount blocks.
-        try (var _ = Waiting.on("the directory " + root)) {
-            if (!Files.isDirectory(root)) {
-                throw DirectoryFailures.missing(root);
-            }
+        if (!Files.isDirectory(root)) {
+            throw DirectoryFailures.missing(root);
         }
     }
 

@@ -6,6 +6,8 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -28,13 +30,18 @@ final class DirectoryListing implements Iterator<StoredObject> {
     ///   sorts after `name-2` and `name.json` as the full keys do
     private record Entry(Path path, String orderedName, BasicFileAttributes attributes) {}
 
+    /// The most entries whose attributes one call reads. On NFS, each can be a request.
+    private static final int BATCH_ENTRIES_MAX = 200;
+
     private final Path root;
+    private final DirectoryCalls calls;
     private final Deque<Iterator<Entry>> levels = new ArrayDeque<>();
     private Optional<StoredObject> next = Optional.empty();
 
     /// @param folder the root or a directory under it; it need not exist
-    DirectoryListing(Path root, Path folder) throws IOException {
+    DirectoryListing(Path root, DirectoryCalls calls, Path folder) throws IOException {
         this.root = root;
+        this.calls = calls;
         levels.push(entries(folder).iterator());
     }
 
@@ -79,17 +86,31 @@ final class DirectoryListing implements Iterator<StoredObject> {
     private List<Entry> descend(Path directory) {
         try {
             return entries(directory);
+        } catch (ClosedByInterruptException interrupted) {
+            throw new UncheckedIOException(interrupted);
         } catch (IOException e) {
             throw DirectoryFailures.ofListing(e, root);
         }
     }
 
-    private static List<Entry> entries(Path directory) throws IOException {
+    private List<Entry> entries(Path directory) throws IOException {
+        List<Path> paths = calls.get(() -> visible(directory));
         var entries = new ArrayList<Entry>();
+        for (int first = 0; first < paths.size(); first += BATCH_ENTRIES_MAX) {
+            List<Path> batch =
+                    paths.subList(first, Math.min(paths.size(), first + BATCH_ENTRIES_MAX));
+            entries.addAll(calls.get(() -> existing(batch)));
+        }
+        entries.sort(Comparator.comparing(Entry::orderedName));
+        return entries;
+    }
+
+    private static List<Path> visible(Path directory) throws IOException {
+        var visible = new ArrayList<Path>();
         try (var paths = Files.newDirectoryStream(directory)) {
             for (var path : paths) {
                 if (!path.getFileName().toString().startsWith(".")) {
-                    entry(path).ifPresent(entries::add);
+                    visible.add(path);
                 }
             }
         } catch (NoSuchFileException | NotDirectoryException _) {
@@ -97,7 +118,14 @@ final class DirectoryListing implements Iterator<StoredObject> {
         } catch (DirectoryIteratorException broken) {
             throw broken.getCause();
         }
-        entries.sort(Comparator.comparing(Entry::orderedName));
+        return visible;
+    }
+
+    private static List<Entry> existing(List<Path> paths) throws IOException {
+        var entries = new ArrayList<Entry>();
+        for (Path path : paths) {
+            entry(path).ifPresent(entries::add);
+        }
         return entries;
     }
 

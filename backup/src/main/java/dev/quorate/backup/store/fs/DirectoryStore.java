@@ -22,7 +22,6 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -41,7 +40,7 @@ import java.util.stream.StreamSupport;
 ///
 /// A file is written under a temporary name, synced, and then given its final name. A conditional
 /// put uses a hard link, which only one of two writers can create. A crash leaves either a complete
-/// object or a partial file that is never listed.
+/// object or a partial file that is never listed. All file access goes through [DirectoryCalls].
 public final class DirectoryStore implements BackupStore {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryStore.class);
 
@@ -50,12 +49,14 @@ public final class DirectoryStore implements BackupStore {
     private static final int PUBLISH_ATTEMPTS_MAX = 10;
 
     private final Path root;
+    private final DirectoryCalls calls;
     private final DirectoryFiles files;
     private final PartialFiles partials;
 
     public DirectoryStore(Path root, StoreSettings settings) {
         this.root = root;
-        this.files = new DirectoryFiles(root);
+        this.calls = new DirectoryCalls(root, settings);
+        this.files = new DirectoryFiles(root, calls);
         this.partials = new PartialFiles(root, settings.abandonedAfter());
         DiskReserve.register(root, "spec.backup.store or --store");
     }
@@ -63,11 +64,15 @@ public final class DirectoryStore implements BackupStore {
     @Override
     public PutResult put(ObjectKey key, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
-        files.locate(key);
+        var _ = locate(key);
         try (var partial = nextPartial()) {
             var digest = partial.write(source, isRecord(key));
             return publish(partial, key, digest, condition);
         }
+    }
+
+    private Path locate(ObjectKey key) throws IOException {
+        return calls.get(() -> files.locate(key));
     }
 
     /// Records may use the reserve, because pruning writes one before it frees any space.
@@ -77,7 +82,7 @@ public final class DirectoryStore implements BackupStore {
 
     private PartialFile nextPartial() throws IOException {
         try {
-            return new PartialFile(root, partials.next(Instant.now()));
+            return new PartialFile(root, calls, calls.get(() -> partials.next(Instant.now())));
         } catch (IOException e) {
             throw DirectoryFailures.of(e, root);
         }
@@ -87,14 +92,14 @@ public final class DirectoryStore implements BackupStore {
             PartialFile partial, ObjectKey key, ContentDigest digest, PutCondition condition)
             throws IOException {
         for (var attempt = 0; attempt < PUBLISH_ATTEMPTS_MAX; attempt++) {
-            var target = files.locate(key);
+            var target = locate(key);
             try {
-                files.createParents(target);
+                calls.run(() -> files.createParents(target));
                 switch (condition) {
                     case IF_ABSENT -> partial.link(target);
                     case ALWAYS -> partial.replace(target);
                 }
-                DurableFiles.syncParent(target);
+                calls.run(() -> DurableFiles.syncParent(target));
                 return new Stored(digest.bytes(), digest.sha256());
             } catch (FileAlreadyExistsException _) {
                 var found = compare(key, target, digest);
@@ -111,7 +116,7 @@ public final class DirectoryStore implements BackupStore {
             }
         }
         throw DirectoryFailures.unexpectedFile(
-                files.locate(key), "repeatedly being deleted by another process");
+                locate(key), "repeatedly being deleted by another process");
     }
 
     /// Compares the existing object with the written content. Returns empty if it was deleted in
@@ -130,7 +135,7 @@ public final class DirectoryStore implements BackupStore {
                 return Optional.of(new AlreadyExists(existing.get()));
             }
             // Its writer may have crashed before syncing the directory.
-            DurableFiles.syncParent(target);
+            calls.run(() -> DurableFiles.syncParent(target));
             return Optional.of(new Stored(digest.bytes(), digest.sha256()));
         } catch (NoSuchFileException _) {
             return Optional.empty();
@@ -139,18 +144,23 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public InputStream open(ObjectKey key, long offset) throws IOException {
+        return calls.get(() -> openFile(key, offset));
+    }
+
+    private InputStream openFile(ObjectKey key, long offset) throws IOException {
         var path = files.locate(key);
-        if (find(key).isEmpty()) {
+        if (stat(key, path).isEmpty()) {
             throw new NoSuchFileException(path.toString());
         }
         try {
             var channel = FileChannel.open(path, StandardOpenOption.READ, NOFOLLOW_LINKS);
-            if (offset < 0 || offset > channel.size()) {
+            long size = channel.size();
+            if (offset < 0 || offset > size) {
                 channel.close();
                 throw new IllegalArgumentException(
                         "offset %d is out of range for %s".formatted(offset, path));
             }
-            return Channels.newInputStream(channel.position(offset));
+            return new ObjectStream(calls, channel, offset, size);
         } catch (NoSuchFileException e) {
             throw e;
         } catch (IOException e) {
@@ -160,10 +170,10 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public Stream<StoredObject> list(String folder) throws IOException {
-        files.requireRoot();
-        var start = folder.isEmpty() ? root : files.locate(KeyPrefix.key(folder));
+        calls.run(files::requireRoot);
+        var start = folder.isEmpty() ? root : locate(KeyPrefix.key(folder));
         try {
-            var listing = new DirectoryListing(root, start);
+            var listing = new DirectoryListing(root, calls, start);
             return StreamSupport.stream(
                     Spliterators.spliteratorUnknownSize(
                             listing,
@@ -176,7 +186,10 @@ public final class DirectoryStore implements BackupStore {
 
     @Override
     public Optional<StoredObject> find(ObjectKey key) throws IOException {
-        var path = files.locate(key);
+        return calls.get(() -> stat(key, files.locate(key)));
+    }
+
+    private Optional<StoredObject> stat(ObjectKey key, Path path) throws IOException {
         try {
             var attributes = Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
             if (!attributes.isRegularFile()) {
@@ -198,11 +211,13 @@ public final class DirectoryStore implements BackupStore {
         if (find(key).isEmpty()) {
             return;
         }
-        var path = files.locate(key);
+        var path = locate(key);
         try {
-            Files.deleteIfExists(path);
-            DurableFiles.syncParent(path);
-            files.deleteEmptyParents(path);
+            calls.run(() -> {
+                Files.deleteIfExists(path);
+                DurableFiles.syncParent(path);
+                files.deleteEmptyParents(path);
+            });
         } catch (NoSuchFileException e) {
             LOG.atDebug()
                     .addKeyValue("key", key)

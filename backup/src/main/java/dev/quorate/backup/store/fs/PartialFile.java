@@ -8,9 +8,6 @@ import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DigestingOutput;
 import dev.quorate.io.DurableFiles;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -26,13 +23,20 @@ import java.util.Set;
 /// The temporary file of an object that is being written. It is not listed until it gets its final
 /// name.
 final class PartialFile implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(PartialFile.class);
+    /// The most that one call writes.
+    private static final int BLOCK_BYTES_MAX = 1 << 20;
+
+    /// The most that one call syncs. A single sync of a large file could exceed the time limit.
+    private static final int UNSYNCED_BYTES_MAX = 16 << 20;
 
     private final Path root;
+    private final DirectoryCalls calls;
     private final Path path;
+    private long unsyncedBytes;
 
-    PartialFile(Path root, Path path) {
+    PartialFile(Path root, DirectoryCalls calls, Path path) {
         this.root = root;
+        this.calls = calls;
         this.path = path;
     }
 
@@ -41,13 +45,16 @@ final class PartialFile implements AutoCloseable {
     /// @param useReserve whether the file may use the [DiskReserve]
     ContentDigest write(ObjectSource source, boolean useReserve)
             throws IOException, InterruptedException {
-        try (var channel = create(useReserve)) {
+        FileChannel channel = calls.get(() -> create(useReserve));
+        try {
             var out =
                     new DigestingOutput(
                             (bytes, offset, length) -> append(channel, bytes, offset, length));
             source.writeTo(out);
             force(channel);
             return out.digest();
+        } finally {
+            calls.cleanUp(channel::close);
         }
     }
 
@@ -67,10 +74,21 @@ final class PartialFile implements AutoCloseable {
 
     private void append(FileChannel channel, byte[] bytes, int offset, int length)
             throws IOException {
-        try {
-            for (var buffer = ByteBuffer.wrap(bytes, offset, length); buffer.hasRemaining(); ) {
-                channel.write(buffer);
+        for (int done = 0; done < length; ) {
+            var block =
+                    ByteBuffer.wrap(bytes, offset + done, Math.min(length - done, BLOCK_BYTES_MAX));
+            int written = calls.transfer(() -> writeBlock(channel, block));
+            done += written;
+            unsyncedBytes += written;
+            if (unsyncedBytes >= UNSYNCED_BYTES_MAX) {
+                force(channel);
             }
+        }
+    }
+
+    private int writeBlock(FileChannel channel, ByteBuffer block) throws IOException {
+        try {
+            return channel.write(block);
         } catch (OperatorException refusal) {
             throw DirectoryFailures.reserveReached(refusal);
         } catch (IOException e) {
@@ -80,7 +98,8 @@ final class PartialFile implements AutoCloseable {
 
     private void force(FileChannel channel) throws IOException {
         try {
-            channel.force(true);
+            calls.run(() -> channel.force(true));
+            unsyncedBytes = 0;
         } catch (IOException e) {
             throw DirectoryFailures.of(e, root);
         }
@@ -92,7 +111,7 @@ final class PartialFile implements AutoCloseable {
     /// @throws NoSuchFileException if the directory does not exist
     void link(Path target) throws IOException {
         try {
-            Files.createLink(target, path);
+            calls.run(() -> Files.createLink(target, path));
         } catch (FileAlreadyExistsException | NoSuchFileException e) {
             throw e;
         } catch (UnsupportedOperationException e) {
@@ -110,21 +129,15 @@ final class PartialFile implements AutoCloseable {
     ///
     /// @throws NoSuchFileException if the directory does not exist
     void replace(Path target) throws IOException {
-        if (Files.isDirectory(target, NOFOLLOW_LINKS)) {
+        if (calls.get(() -> Files.isDirectory(target, NOFOLLOW_LINKS))) {
             throw DirectoryFailures.unexpectedFile(target, "a directory, not a file");
         }
-        Files.move(path, target, StandardCopyOption.ATOMIC_MOVE);
+        calls.run(() -> Files.move(path, target, StandardCopyOption.ATOMIC_MOVE));
     }
 
+    /// A file that remains is deleted by a later writer.
     @Override
     public void close() {
-        try {
-            Files.deleteIfExists(path);
-        } catch (IOException e) {
-            LOG.atDebug()
-                    .addKeyValue("file", path)
-                    .setCause(e)
-                    .log("cannot delete partial file; leaving it for later cleanup");
-        }
+        calls.cleanUp(() -> Files.deleteIfExists(path));
     }
 }

@@ -14,6 +14,7 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.SecondaryStatus;
 import dev.quorate.backup.store.StoredObject;
+import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
@@ -109,7 +110,8 @@ public final class SecondaryCopier {
             if (to instanceof StoreAddress.Directory(var root)) {
                 // From now on, a missing folder means an unmounted disk, even if nothing was copied
                 // yet.
-                DurableFiles.directory(root.resolve(state.name()));
+                DirectoryCalls.in(root)
+                        .run(() -> DurableFiles.directory(root.resolve(state.name())));
             }
             Optional<Instant> currentAsOf = Optional.empty();
             if (copied.current()) {

@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
@@ -9,6 +10,7 @@ import dev.quorate.app.cluster.SpecLoader;
 import dev.quorate.app.restore.RestoreRequest.NewCluster;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -129,11 +131,20 @@ record RestoredSpec(
                                                 + " (docs/guide/encryption.md)")));
     }
 
+    /// Returns false for a store that hangs. Opening it then produces the warning.
+    private static boolean isMissing(Path store, Path directory) throws IOException {
+        try {
+            return !DirectoryCalls.in(store).get(() -> Files.isDirectory(directory));
+        } catch (OperatorException _) {
+            return false;
+        }
+    }
+
     private boolean belongsToAnotherCluster(StoreAddress address) throws IOException {
         if (address instanceof StoreAddress.Directory(var path)
-                && !Files.exists(path.resolve(cluster.name()))) {
+                && isMissing(path, path.resolve(cluster.name()))) {
             var state = clusters.managerState();
-            if (!Files.isDirectory(path)
+            if (isMissing(path, path)
                     && !path.equals(state.store())
                     && !state.isAssignedStore(path)) {
                 progress.warning(
