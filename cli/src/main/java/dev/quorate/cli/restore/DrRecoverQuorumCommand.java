@@ -2,6 +2,7 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangeResult;
+import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.recovery.QuorumRecovery;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Terminal;
@@ -58,22 +59,18 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
+        InPlaceService service = services().inPlaceFrom(Optional.ofNullable(from));
         try (var cluster = open();
                 var planner =
                         flow.planner(
-                                services(),
-                                cluster,
-                                file,
-                                caller(),
-                                terminal,
-                                spec.commandLine())) {
+                                service, cluster, file, caller(), terminal, spec.commandLine())) {
 
             QuorumRecovery recovery = services().quorumRecovery(cluster, planner, terminal);
             return switch (recovery.restartOrPlan(Optional.ofNullable(from), flow.change.dryRun)) {
                 case QuorumRecovery.QuorumRestored(var result) ->
                         printRestored(result, cluster.name(), terminal);
                 case QuorumRecovery.ReplacementNeeded(var plan) ->
-                        flow.execute(services().inPlace().runFor(planner), plan, true, terminal);
+                        flow.execute(service.runFor(planner), plan, true, terminal);
             };
         }
     }

@@ -4,6 +4,7 @@ import dev.quorate.SafetyCheck;
 import dev.quorate.app.Caller;
 import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.recovery.InPlacePlanner;
+import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
@@ -56,22 +57,31 @@ class InPlaceOptions {
             Terminal terminal,
             CommandLine commandLine)
             throws IOException, InterruptedException {
+        return planner(services.inPlace(), cluster, specFile, caller, terminal, commandLine);
+    }
 
-        return services.inPlace()
-                .open(
-                        cluster,
-                        new InPlacePlanner.Options(
-                                store.address(commandLine),
-                                identity.identities(),
-                                trust.fingerprints(),
-                                history.choice(),
-                                files.choice(services.clock().instant(), commandLine),
-                                override.among(CHECKS, commandLine),
-                                Optional.ofNullable(specFile),
-                                terminal.arguments(),
-                                terminal.argumentsWithout(OverrideOptions.NAMES),
-                                caller,
-                                timeouts()),
-                        terminal);
+    InPlacePlanner planner(
+            InPlaceService service,
+            Cluster cluster,
+            @Nullable Path specFile,
+            Caller caller,
+            Terminal terminal,
+            CommandLine commandLine)
+            throws IOException, InterruptedException {
+        return service.open(
+                cluster,
+                new InPlacePlanner.Options(
+                        store.address(commandLine),
+                        identity.identities(),
+                        trust.fingerprints(),
+                        history.choice(),
+                        files.choice(cluster.clock().instant(), commandLine),
+                        override.among(CHECKS, commandLine),
+                        Optional.ofNullable(specFile),
+                        terminal.arguments(),
+                        terminal.argumentsWithout(OverrideOptions.NAMES),
+                        caller,
+                        timeouts()),
+                terminal);
     }
 }

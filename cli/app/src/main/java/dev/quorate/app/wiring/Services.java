@@ -48,6 +48,7 @@ import dev.quorate.app.recovery.ManagerRecovery;
 import dev.quorate.app.recovery.ManagerTakeover;
 import dev.quorate.app.recovery.QuorumRecovery;
 import dev.quorate.app.recovery.QuorumStarter;
+import dev.quorate.app.recovery.RecoverySource;
 import dev.quorate.app.recovery.SourcePlanner;
 import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.app.rescue.RescueService;
@@ -76,6 +77,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// Creates every service with its collaborators. The front ends get their services here, and no
 /// service knows this class.
@@ -222,11 +224,21 @@ public final class Services {
     }
 
     public InPlaceService inPlace() {
+        return inPlace(repositories());
+    }
+
+    /// Returns the service for a quorum recovery. One from a named member does not need the store.
+    public InPlaceService inPlaceFrom(Optional<String> source) {
+        boolean fromMember = source.isPresent() && !source.get().equals(RecoverySource.BACKUP);
+        return inPlace(fromMember ? repositories().withBriefRetries() : repositories());
+    }
+
+    private InPlaceService inPlace(Repositories repositories) {
         return new InPlaceService(
                 clusters,
-                new InPlaceDrivers(changes(), specs(), repositories(), variables),
-                new SourcePlanner(repositories(), snapshotFiles(), this::restores),
-                repositories(),
+                new InPlaceDrivers(changes(), specs(), repositories, variables),
+                new SourcePlanner(repositories, snapshotFiles(), this::restores),
+                repositories,
                 clusterBinaries(),
                 ports.restoreTool(),
                 commandTime);
