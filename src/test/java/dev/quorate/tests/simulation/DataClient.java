@@ -63,7 +63,9 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
             return new EndpointProbe(
                     Optional.empty(), false, false, List.of(), UNKNOWN_CA, Kind.UNTRUSTED);
         }
-        return probe;
+        return probe.status().isEmpty()
+                ? probe
+                : deployment.probes.apply(site.hostOf(endpoint), probe);
     }
 
     private MemberImage member(Endpoint endpoint) throws EtcdException {

@@ -2,6 +2,7 @@ package dev.quorate.tests.simulation;
 
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.HostSpec;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -72,6 +74,11 @@ final class Deployment implements Site, AutoCloseable {
     boolean starved;
     boolean restoreToolLosesKey;
     Damage copiedData = (_, _) -> {};
+
+    /// Changes what the manager sees of a responding member.
+    BiFunction<Integer, EndpointProbe, EndpointProbe> probes = (_, probe) -> probe;
+
+    boolean etcdInstalled = true;
 
     /// Changes the files that were copied from a host.
     interface Damage {

@@ -259,7 +259,9 @@ public final class ManagedDriver implements InPlaceDriver {
             if (host.running() && host.identity().filter(DataOwner::ours).isPresent()) {
                 running.add(
                         new RunningMembers.Member(
-                                host.name(), host.spec().clientUrl(), host.answered().isPresent()));
+                                host.name(),
+                                host.spec().clientUrl(),
+                                host.answered().filter(Answered::acceptsLogin).isPresent()));
             }
         }
         int voters =

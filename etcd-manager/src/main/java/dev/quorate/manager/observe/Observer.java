@@ -379,7 +379,10 @@ public final class Observer {
                 probe.linearizable(),
                 probe.serializable(),
                 probe.alarms(),
-                status.errors());
+                status.errors(),
+                probe.kind() == EtcdException.Kind.DENIED
+                        ? Optional.of(probe.problem())
+                        : Optional.empty());
     }
 
     /// Adds the cluster version, which is too expensive for every observation.

@@ -1,10 +1,20 @@
 package dev.quorate.manager.observe;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The result of probing a host's client endpoint.
 public sealed interface ProbeResult {
@@ -13,11 +23,65 @@ public sealed interface ProbeResult {
         public NoResponse(String reason) {
             this(reason, EtcdException.Kind.UNREACHABLE);
         }
+
+        /// Returns the error code of a [ProbeResult#refusal].
+        public ErrorCode code() {
+            return kind.concernsTls() ? ErrorCode.TLS_FAILED : ErrorCode.ETCD_DENIED;
+        }
+
+        /// Returns the steps that restore access after a [ProbeResult#refusal].
+        public Remedy remedy(ClusterSpec spec) {
+            var tls = kind.concernsTls();
+            if (spec.can(Capability.ISSUE_CERTIFICATES)) {
+                return tls
+                        ? Subcommand.CERTS_STATUS
+                                .on(spec.name())
+                                .then(
+                                        Subcommand.CERTS_RENEW
+                                                .on(spec.name())
+                                                .comment("installs new certificates"))
+                        : AccessDenied.remedy(spec.name());
+            }
+            var external = spec.requireExternal();
+            Remedy update = Remedy.NONE;
+            if (tls) {
+                Stream<Path> files =
+                        Stream.concat(
+                                external.caFile().stream(),
+                                external.client().stream()
+                                        .flatMap(client ->
+                                                Stream.of(client.certFile(), client.keyFile())));
+                update =
+                        external.refreshCommand(spec.name())
+                                .orElseGet(() -> updateCredentials(files));
+            } else if (kind == EtcdException.Kind.DENIED) {
+                update =
+                        updateCredentials(
+                                external.login().stream().map(ExternalSpec.Login::passwordFile));
+            }
+            return update.then(
+                    Subcommand.CLUSTER_APPLY
+                            .on(spec.name())
+                            .with("-f", "COPY")
+                            .comment(
+                                    "if a copy of the spec needs other endpoints, TLS files or"
+                                            + " a login"));
+        }
+
+        private static Remedy updateCredentials(Stream<Path> files) {
+            String names = files.map(Path::toString).collect(Collectors.joining(", "));
+            return names.isEmpty()
+                    ? Remedy.NONE
+                    : Remedy.check("put etcd's current credentials into " + names);
+        }
     }
 
     /// Returns the result if a server answered and one side refused the other. etcd may then be
     /// healthy.
     default Optional<NoResponse> refusal() {
+        if (this instanceof Answered status) {
+            return status.denial().map(reason -> new NoResponse(reason, EtcdException.Kind.DENIED));
+        }
         return this instanceof NoResponse failed
                         && (failed.kind().concernsTls()
                                 || failed.kind() == EtcdException.Kind.DENIED
@@ -63,6 +127,7 @@ public sealed interface ProbeResult {
     /// @param serializable whether it served a serializable read
     /// @param alarms the alarms of this member
     /// @param errors etcd's error strings, which include all alarms of the cluster
+    /// @param denial why the login for the reads failed. Before 3.6, the status needs no login.
     record Answered(
             MemberId member,
             long clusterId,
@@ -79,11 +144,55 @@ public sealed interface ProbeResult {
             boolean linearizable,
             boolean serializable,
             List<String> alarms,
-            List<String> errors)
+            List<String> errors,
+            Optional<String> denial)
             implements ProbeResult {
         public Answered {
             alarms = List.copyOf(alarms);
             errors = List.copyOf(errors);
+        }
+
+        /// Creates the status of a member that has denied nothing.
+        public Answered(
+                MemberId member,
+                long clusterId,
+                Optional<MemberId> leader,
+                boolean learner,
+                long raftTerm,
+                long raftIndex,
+                long appliedIndex,
+                long revision,
+                String version,
+                String storageVersion,
+                long dbSize,
+                long dbSizeInUse,
+                boolean linearizable,
+                boolean serializable,
+                List<String> alarms,
+                List<String> errors) {
+            this(
+                    member,
+                    clusterId,
+                    leader,
+                    learner,
+                    raftTerm,
+                    raftIndex,
+                    appliedIndex,
+                    revision,
+                    version,
+                    storageVersion,
+                    dbSize,
+                    dbSizeInUse,
+                    linearizable,
+                    serializable,
+                    alarms,
+                    errors,
+                    Optional.empty());
+        }
+
+        /// Returns false if the reads were denied, so that they say nothing about the quorum.
+        public boolean acceptsLogin() {
+            return denial.isEmpty();
         }
     }
 }

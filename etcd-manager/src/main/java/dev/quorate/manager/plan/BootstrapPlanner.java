@@ -88,10 +88,11 @@ final class BootstrapPlanner {
             }
         }
         if (!assembled()) {
-            return context.waitFor(
+            return context.waitForStart(
                     "waiting for %s to form a cluster"
                             .formatted(Text.count(placements.size(), "member")),
                     context.startTimeout(),
+                    context.rejectionOn(placements.stream().map(this::hostOf).toList()),
                     notAssembled());
         }
         for (var placement : placements) {

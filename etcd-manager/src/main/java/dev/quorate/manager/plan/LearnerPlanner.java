@@ -22,6 +22,7 @@ import dev.quorate.manager.plan.model.PlanStep.RemoveMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.Rejection;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -252,6 +253,11 @@ record LearnerPlanner(PlanContext context) {
     }
 
     private Decision await(MemberView learner) {
+        Optional<Rejection> rejection = Rejection.by(learner, context.view());
+        // Automatic repair removes the learner at the deadline, so that no operator is needed.
+        if (!context.operation().unattended() && context.endsWait(rejection)) {
+            return rejection.orElseThrow().refusal(context.spec());
+        }
         var deadline = waitedSince(learner).plus(context.transferTimeout());
         if (context.now().isBefore(deadline)) {
             return new Wait(

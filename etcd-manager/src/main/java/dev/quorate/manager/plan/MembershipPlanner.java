@@ -87,10 +87,11 @@ record MembershipPlanner(PlanContext context) {
     private Decision drain(MemberView target) {
         var unhealthy = String.join(", ", context.unhealthyVoters());
         if (target.healthy() && !unhealthy.isEmpty()) {
-            return context.waitFor(
+            return context.waitForStart(
                     "waiting for %s to become healthy before moving %s"
                             .formatted(unhealthy, target.member().label()),
                     PlanContext.TIMEOUT,
+                    context.rejectionByVoter(),
                     new Refuse(
                             ErrorCode.VOTERS_DOWN,
                             "cannot move %s while voters are unhealthy: %s"
@@ -229,10 +230,11 @@ record MembershipPlanner(PlanContext context) {
         var unhealthy = context.unhealthyVoters();
         if (!unhealthy.isEmpty() && !admitsAddition(context.view().quorum())) {
             return Optional.of(
-                    context.waitFor(
+                    context.waitForStart(
                             "waiting for %s to become healthy before adding a member"
                                     .formatted(String.join(", ", unhealthy)),
                             PlanContext.TIMEOUT,
+                            context.rejectionByVoter(),
                             new Refuse(
                                     ErrorCode.VOTERS_DOWN,
                                     "cannot add a member while voters are unhealthy: %s"

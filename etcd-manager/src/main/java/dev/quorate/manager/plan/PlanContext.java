@@ -18,6 +18,7 @@ import dev.quorate.manager.plan.model.Decision.Wait;
 import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -44,6 +45,10 @@ record PlanContext(
     /// The timeout for a member to start or an election to finish. An election takes seconds; most
     /// of the time is for reading a large log at startup.
     static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /// How long after a step a [Rejection] is tolerated. It may come from another process on the
+    /// member's port, which the member then reports when it exits.
+    private static final Duration REJECTION_GRACE = Duration.ofSeconds(3);
 
     /// The sentence that precedes a command with `--override quorum-margin`.
     static final Remedy OUTAGE =
@@ -80,6 +85,31 @@ record PlanContext(
     Decision waitFor(String what, Duration timeout, Refuse otherwise) {
         var deadline = operation.lastEffectAt().plus(timeout);
         return now.isBefore(deadline) ? new Wait(what, deadline) : otherwise.afterTimeout();
+    }
+
+    /// Like [#waitFor], for members that are starting. A rejection by one of them ends the wait.
+    Decision waitForStart(
+            String what, Duration timeout, Optional<Rejection> rejection, Refuse otherwise) {
+        if (endsWait(rejection)) {
+            return rejection.orElseThrow().refusal(spec);
+        }
+        return waitFor(what, timeout, otherwise);
+    }
+
+    boolean endsWait(Optional<Rejection> rejection) {
+        return rejection.isPresent()
+                && !now.isBefore(operation.lastEffectAt().plus(REJECTION_GRACE));
+    }
+
+    Optional<Rejection> rejectionOn(List<HostView> hosts) {
+        return hosts.stream().flatMap(host -> Rejection.by(host, view).stream()).findFirst();
+    }
+
+    Optional<Rejection> rejectionByVoter() {
+        return view.voters().stream()
+                .flatMap(voter -> Rejection.by(voter, view).stream())
+                .findFirst()
+                .or(() -> Rejection.byMajority(view));
     }
 
     /// Returns how long a member may take to start. etcd first indexes its whole database, which

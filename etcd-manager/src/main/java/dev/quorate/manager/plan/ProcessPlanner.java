@@ -56,9 +56,10 @@ record ProcessPlanner(PlanContext context) {
         if (waiting.isEmpty()) {
             return new Converged("the requested members are running");
         }
-        return context.waitFor(
+        return context.waitForStart(
                 "waiting for %s to become healthy".formatted(String.join(", ", waiting)),
                 context.startTimeout(),
+                context.rejectionOn(requestedMembers),
                 notServing(waiting));
     }
 
@@ -101,9 +102,13 @@ record ProcessPlanner(PlanContext context) {
         // Accepting an outage does not mean stopping all members at once.
         var unsettled = notServingBefore(pending, hosts);
         if (!unsettled.isEmpty()) {
-            return context.waitFor(
+            return context.waitForStart(
                     "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
                     context.startTimeout(),
+                    context.rejectionOn(
+                            chosen(hosts).stream()
+                                    .filter(host -> !pending.contains(host))
+                                    .toList()),
                     notServing(unsettled));
         }
         return pending.isEmpty() ? done : stopMember(pending.getFirst(), true, reason);

@@ -10,6 +10,7 @@ import dev.quorate.manager.observe.HostView.Data;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.plan.model.RestoreSuggestion;
 
 import java.util.List;
@@ -30,9 +31,10 @@ record QuorumLossDiagnosis(PlanContext context) {
                         .count();
         var alive = voterHosts.stream().filter(QuorumLossDiagnosis::mayBeAlive).count();
         if (running >= need) {
-            return context.waitFor(
+            return context.waitForStart(
                     "waiting for quorum (%s running)".formatted(Text.count(running, "member")),
                     PlanContext.TIMEOUT,
+                    Rejection.byMajority(context.view()),
                     unconfirmed());
         }
         return alive >= need ? unconfirmed() : lost();

@@ -317,9 +317,10 @@ record ReconcilePlanner(PlanContext context) {
             return notMounted.get();
         }
         var name = context.spec().name();
-        return context.waitFor(
+        return context.waitForStart(
                 "waiting for %s to become healthy".formatted(String.join(", ", unsettled)),
                 context.startTimeout(),
+                context.rejectionByVoter(),
                 new Refuse(
                         ErrorCode.NOT_SERVING,
                         "members are not healthy after %s: %s"

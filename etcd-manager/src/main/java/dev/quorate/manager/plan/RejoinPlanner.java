@@ -14,6 +14,7 @@ import dev.quorate.manager.plan.model.Decision.Converged;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.plan.model.RejoinProgress;
 import dev.quorate.manager.plan.model.RejoinProgress.Stage;
 import dev.quorate.manager.spec.value.MemberId;
@@ -176,9 +177,10 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         String name = voter.member().label();
         if (!voter.healthy()) {
             String cluster = context.spec().name();
-            return context.waitFor(
+            return context.waitForStart(
                     "waiting for %s to become healthy".formatted(name),
                     PlanContext.TIMEOUT,
+                    Rejection.by(voter, context.view()),
                     new Refuse(
                             ErrorCode.NOT_SERVING,
                             "%s was promoted, but is not healthy".formatted(name),

@@ -60,9 +60,10 @@ record RollingChange(PlanContext context, String action) {
                                             "then start or replace the unhealthy voters")));
         }
         return Optional.of(
-                context.waitFor(
+                context.waitForStart(
                         "waiting for %s to become healthy".formatted(names),
                         context.startTimeout(),
+                        context.rejectionByVoter(),
                         new Refuse(
                                 ErrorCode.NOT_SERVING,
                                 "members are not healthy after %s: %s"

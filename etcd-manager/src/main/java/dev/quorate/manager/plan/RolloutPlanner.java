@@ -18,6 +18,7 @@ import dev.quorate.manager.plan.model.PlanStep.SetDowngrade;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.PlanStep.StartMode;
 import dev.quorate.manager.plan.model.PlanStep.StopMember;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.plan.model.RolloutTurn;
 import dev.quorate.manager.plan.model.UpgradePath;
 import dev.quorate.manager.spec.value.ClusterVersion;
@@ -81,7 +82,9 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
         var host = member.get();
         var healthy = context.memberAt(host).filter(MemberView::healthy).isPresent();
         var deadline = context.operation().lastEffectAt().plus(context.transferTimeout());
-        if (host.running() && !healthy && context.now().isBefore(deadline)) {
+        boolean starting =
+                host.running() && !healthy && !context.endsWait(Rejection.by(host, context.view()));
+        if (starting && context.now().isBefore(deadline)) {
             return Optional.of(
                     new Wait(
                             "waiting for %s to become healthy"
@@ -97,7 +100,7 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
             return Optional.empty();
         }
         if (turn.starts() == 1) {
-            return Optional.of(rollBack(host));
+            return Optional.of(rollBack(host, whyRolledBack(host, turn)));
         }
         if (host.running()) {
             return Optional.of(stop(host, "the member is not healthy"));
@@ -108,13 +111,23 @@ record RolloutPlanner(PlanContext context, Intent.Rollout rollout) {
                         : start(host, rollout.to(), "it is the member's turn"));
     }
 
-    private Decision rollBack(HostView host) {
-        var failure =
-                "%s did not come back with %s%s"
-                        .formatted(
-                                PlanContext.memberOf(host),
-                                describe(rollout.to(), "new"),
-                                host.exitCause().map(cause -> ": " + cause.text()).orElse(""));
+    private String whyRolledBack(HostView host, RolloutTurn turn) {
+        // A stopped member no longer shows why it had to be stopped.
+        if (!turn.reason().isEmpty()) {
+            return turn.reason();
+        }
+        Optional<String> cause =
+                Rejection.by(host, context.view())
+                        .map(Rejection::problem)
+                        .or(() -> host.exitCause().map(HostView.ExitCause::text));
+        return "%s did not come back with %s%s"
+                .formatted(
+                        PlanContext.memberOf(host),
+                        describe(rollout.to(), "new"),
+                        cause.map(text -> ": " + text).orElse(""));
+    }
+
+    private Decision rollBack(HostView host, String failure) {
         if (above(rollout.from())) {
             var decision =
                     host.running()

@@ -18,7 +18,10 @@ import dev.quorate.manager.control.JournalSummary;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
 import dev.quorate.manager.spec.ExternalSpec;
@@ -238,20 +241,25 @@ public final class ExternalSteps {
     }
 
     /// @param check receives each observation, and ends the wait by throwing
+    /// @throws OperatorException at once if the members reject Quorate's certificate or login
     public Optional<String> awaitMembers(Deadline deadline, FanOut.Each<ClusterView> check)
             throws IOException, InterruptedException {
         var memberWait = Deadline.after(MEMBER_WAIT);
         while (true) {
             var view = cluster.observe(Duration.ofSeconds(2));
             check.run(view);
+            Optional<Rejection> rejection = Rejection.byMajority(view);
+            if (rejection.isPresent()) {
+                throw rejection.get().refusal(cluster.spec()).error();
+            }
             var silent = view.voters().stream().filter(voter -> !voter.healthy()).toList();
+            boolean anyStarting =
+                    silent.stream().anyMatch(voter -> Rejection.by(voter, view).isEmpty());
             if (silent.size() == view.voters().size()) {
                 memberWait = Deadline.after(MEMBER_WAIT);
-            } else if (silent.isEmpty() || memberWait.expired()) {
+            } else if (!anyStarting || memberWait.expired()) {
                 for (var member : silent) {
-                    notes.warning(
-                            "etcd at %s has not started or does not respond to this machine, so its data is not verified"
-                                    .formatted(String.join(", ", member.member().peerUrls())));
+                    notes.warning(whyUnverified(member, view));
                 }
                 return Optional.empty();
             }
@@ -260,5 +268,14 @@ public final class ExternalSteps {
             }
             Deadline.pause(POLL_INTERVAL);
         }
+    }
+
+    private static String whyUnverified(MemberView member, ClusterView view) {
+        Optional<Rejection> rejection = Rejection.by(member, view);
+        if (rejection.isPresent()) {
+            return rejection.get().problem() + "; its data is not verified";
+        }
+        return "etcd at %s has not started or does not respond to this machine, so its data is not verified"
+                .formatted(String.join(", ", member.member().peerUrls()));
     }
 }

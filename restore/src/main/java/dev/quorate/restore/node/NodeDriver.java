@@ -117,7 +117,11 @@ public final class NodeDriver implements InPlaceDriver {
 
     @Override
     public RunningMembers running(ClusterView seen) throws IOException, InterruptedException {
-        List<MemberId> responding = seen.answers().stream().map(Answered::member).toList();
+        List<MemberId> responding =
+                seen.answers().stream()
+                        .filter(Answered::acceptsLogin)
+                        .map(Answered::member)
+                        .toList();
         var running = new ArrayList<RunningMembers.Member>();
         for (EtcdNode node : nodes.running()) {
             boolean responds = node.shell().memberId().filter(responding::contains).isPresent();

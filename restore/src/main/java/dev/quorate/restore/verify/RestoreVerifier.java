@@ -13,6 +13,7 @@ import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Verifies a restored cluster against the snapshot file: one new cluster ID, the expected number
@@ -57,6 +59,14 @@ public record RestoreVerifier(
     /// @throws OperatorException [Failure#MISMATCH] if anything differs
     public RestoreVerification verify(Cluster cluster) throws IOException, InterruptedException {
         var view = cluster.observe(Duration.ofSeconds(5));
+        Optional<Rejection> rejection = Rejection.byMajority(view);
+        if (rejection.isPresent()) {
+            throw rejection
+                    .get()
+                    .refusal(cluster.spec())
+                    .error()
+                    .withUnchanged("The restored cluster is running but not verified.");
+        }
         var clusterId =
                 view.membership()
                         .orElseThrow(() ->
@@ -79,7 +89,10 @@ public record RestoreVerifier(
         // have been lost before a restore was resumed.
         var members =
                 view.voters().stream()
-                        .filter(voter -> !inPlace || voter.answered().isPresent())
+                        .filter(voter ->
+                                !inPlace
+                                        || (voter.answered().isPresent()
+                                                && Rejection.by(voter, view).isEmpty()))
                         .toList();
         if (members.isEmpty()) {
             throw unanswered(
@@ -117,7 +130,7 @@ public record RestoreVerifier(
         } catch (EtcdException unanswered) {
             if (unanswered.kind() == EtcdException.Kind.DENIED) {
                 throw AccessDenied.of(
-                        cluster.name(),
+                        cluster.spec(),
                         String.valueOf(unanswered.getMessage()),
                         "The restored cluster is running but not verified.");
             }

@@ -38,7 +38,10 @@ final class InPlaceErrors {
         if (record.state() != State.RESTORING) {
             return failed.withUnchanged("The restore has finished.");
         }
-        Remedy diagnosis = failed.remedy().without(step -> !showsTheCause(step));
+        // The restore cannot be resumed until the members accept Quorate.
+        boolean rejected =
+                failed.code() == ErrorCode.TLS_FAILED || failed.code() == ErrorCode.ETCD_DENIED;
+        Remedy diagnosis = failed.remedy().without(step -> !rejected && !showsTheCause(step));
         return failed.withUnchanged(
                         "The restore has not finished, so the cluster may be stopped, and no"
                                 + " backups are taken. The data from before it was not deleted.")

@@ -20,6 +20,7 @@ import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.replace.DataReplacement.Observation;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.node.Nodes;
@@ -154,6 +155,7 @@ public record QuorumStarter(
                     Deadline.after(
                             steps.isEmpty() ? ELECTION : ELECTION.multipliedBy(6), cluster.clock());
             while (!hasQuorum(view)
+                    && !reportRejection(view)
                     && !deadline.expired()
                     && (!steps.isEmpty() || 2 * view.answers().size() > view.voters().size())) {
                 cluster.clock().pause(Duration.ofSeconds(1));
@@ -181,13 +183,26 @@ public record QuorumStarter(
         }
     }
 
+    /// Warns if the members reject Quorate, and returns whether they do. No election can then be
+    /// observed.
+    private boolean reportRejection(ClusterView view) {
+        Optional<Rejection> rejection = Rejection.byMajority(view);
+        if (rejection.isPresent()) {
+            progress.warning(rejection.get().problem());
+        }
+        return rejection.isPresent();
+    }
+
     private boolean awaitElection(Observation observation)
             throws IOException, InterruptedException {
         var deadline = Deadline.after(ELECTION, cluster.clock());
         while (true) {
             var view = observation.take();
 
-            if (hasQuorum(view) || !majorityMayRun(view) || deadline.expired()) {
+            if (hasQuorum(view)
+                    || reportRejection(view)
+                    || !majorityMayRun(view)
+                    || deadline.expired()) {
                 return hasQuorum(view);
             }
         }

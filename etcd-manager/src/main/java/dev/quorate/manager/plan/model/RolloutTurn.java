@@ -10,7 +10,7 @@ import java.util.Optional;
 /// resumes, and the only member that is rolled back.
 ///
 /// @param starts the starts by this run: the first has the new settings, the second the old ones
-/// @param reason the reason for the last start
+/// @param reason why the member is rolled back; empty until that begins
 public record RolloutTurn(String host, int starts, String reason) {
     public RolloutTurn(String host) {
         this(host, 0, "");
@@ -25,10 +25,13 @@ public record RolloutTurn(String host, int starts, String reason) {
             Optional<RolloutTurn> before, PlanStep step, String reason) {
         if (step instanceof StopMember(var host, _)) {
             return before.filter(turn -> turn.host.equals(host))
+                    .map(turn -> turn.starts == 1 ? new RolloutTurn(host, 1, reason) : turn)
                     .or(() -> Optional.of(new RolloutTurn(host)));
         }
-        return step instanceof StartMember(_, _, StartMode.Change _)
-                ? before.map(turn -> new RolloutTurn(turn.host, turn.starts + 1, reason))
-                : before;
+        if (step instanceof StartMember(_, _, StartMode.Change _)) {
+            return before.map(turn ->
+                    new RolloutTurn(turn.host, turn.starts + 1, turn.starts == 0 ? "" : reason));
+        }
+        return before;
     }
 }

@@ -4,8 +4,6 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.MemberStatus;
-import dev.quorate.manager.etcd.AccessDenied;
-import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult;
@@ -13,13 +11,9 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Chooses the commands for an outage or an unhealthy member.
 final class MemberRemedies {
@@ -37,7 +31,7 @@ final class MemberRemedies {
                                 member -> accessRemedy(facts.spec(), facts.view(), member).stream())
                         .findFirst();
         if (access.isEmpty() && facts.view().answers().isEmpty()) {
-            access = firstRefusal(facts.view()).map(found -> accessRemedy(facts.spec(), found));
+            access = firstRefusal(facts.view()).map(found -> found.remedy(facts.spec()));
         }
         if (access.isEmpty() && members.isEmpty()) {
             access =
@@ -124,50 +118,7 @@ final class MemberRemedies {
         }
         return view.host(member.host())
                 .flatMap(HostView::sshRemedy)
-                .or(() -> refusal(view, member).map(found -> accessRemedy(spec, found)));
-    }
-
-    private static Remedy accessRemedy(ClusterSpec spec, ProbeResult.NoResponse refusal) {
-        var tls = refusal.kind().concernsTls();
-        if (spec.can(Capability.ISSUE_CERTIFICATES)) {
-            return tls
-                    ? Subcommand.CERTS_STATUS
-                            .on(spec.name())
-                            .then(
-                                    Subcommand.CERTS_RENEW
-                                            .on(spec.name())
-                                            .comment("installs new certificates"))
-                    : AccessDenied.remedy(spec.name());
-        }
-        var external = spec.requireExternal();
-        Remedy update = Remedy.NONE;
-        if (tls) {
-            Stream<Path> files =
-                    Stream.concat(
-                            external.caFile().stream(),
-                            external.client().stream()
-                                    .flatMap(client ->
-                                            Stream.of(client.certFile(), client.keyFile())));
-            update = external.refreshCommand(spec.name()).orElseGet(() -> updateCredentials(files));
-        } else if (refusal.kind() == EtcdException.Kind.DENIED) {
-            update =
-                    updateCredentials(
-                            external.login().stream().map(ExternalSpec.Login::passwordFile));
-        }
-        return update.then(
-                Subcommand.CLUSTER_APPLY
-                        .on(spec.name())
-                        .with("-f", "COPY")
-                        .comment(
-                                "if a copy of the spec needs other endpoints, TLS files or"
-                                        + " a login"));
-    }
-
-    private static Remedy updateCredentials(Stream<Path> files) {
-        String names = files.map(Path::toString).collect(Collectors.joining(", "));
-        return names.isEmpty()
-                ? Remedy.NONE
-                : Remedy.check("put etcd's current credentials into " + names);
+                .or(() -> refusal(view, member).map(found -> found.remedy(spec)));
     }
 
     private static Remedy inspectCommand(String cluster, ClusterView view, MemberStatus member) {
