@@ -45,6 +45,10 @@ final class MemberFiles {
     }
 
     static SnapshotBytes database(MemberImage member) {
+        return records(member).build();
+    }
+
+    private static SnapshotBuilder records(MemberImage member) {
         var builder =
                 SnapshotBuilder.empty()
                         .without("members")
@@ -67,7 +71,7 @@ final class MemberFiles {
         records(keys)
                 .forEach((revision, value) ->
                         builder.record("key", SnapshotBuilder.revision(revision, 0), value, 0));
-        return builder.build();
+        return builder;
     }
 
     private static NavigableMap<Long, byte[]> records(Keyspace keys) {
@@ -160,6 +164,18 @@ final class MemberFiles {
             }
             return new Keyspace(writes, file.revision(), file.state().compactRevision(), bump);
         }
+    }
+
+    /// Replaces a member's database with one that has a CORRUPT alarm for it.
+    static void raiseCorruptAlarm(MemberImage member, Path directory) throws IOException {
+        byte[] alarm = new Message.Writer().number(1, member.memberId()).number(2, 2).toArray();
+        Files.write(
+                directory.resolve("snap/db"),
+                records(member)
+                        .record("alarm", alarm, new byte[0], 0)
+                        .build()
+                        .withoutTrailer()
+                        .array());
     }
 
     /// Overwrites all of a database but its two meta pages.

@@ -155,7 +155,7 @@ final class ModelPorts {
         }
     }
 
-    private static final class Installer implements EtcdInstaller {
+    private final class Installer implements EtcdInstaller {
         @Override
         public EtcdBinaries binaries(
                 EtcdVersion version, Platform platform, ProgressListener progress) {
@@ -164,7 +164,9 @@ final class ModelPorts {
 
         @Override
         public Optional<EtcdBinaries> find(EtcdVersion version, Platform platform) {
-            return Optional.of(ModelSite.binaries(version));
+            return deployment.etcdInstalled
+                    ? Optional.of(ModelSite.binaries(version))
+                    : Optional.empty();
         }
 
         @Override
@@ -172,6 +174,9 @@ final class ModelPorts {
 
         @Override
         public Set<String> flags(EtcdVersion version, ProgressListener progress) {
+            if (version.minor() >= 6) {
+                return Set.of("max-txn-ops", "auto-compaction-retention", "feature-gates");
+            }
             return Set.of("max-txn-ops", "auto-compaction-retention");
         }
     }

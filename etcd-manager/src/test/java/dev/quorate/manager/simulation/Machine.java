@@ -44,6 +44,8 @@ final class Machine {
     /// What the last manager has recorded.
     Optional<FencingToken> token = Optional.empty();
 
+    Optional<String> restoreObstacle = Optional.empty();
+
     /// Whether a [ModelNode] starts etcd here, with no start guard.
     boolean hasOwner;
 

@@ -10,6 +10,7 @@ import dev.quorate.manager.host.ssh.SshHost;
 import dev.quorate.manager.node.NodeHosts;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.LockManager;
 
 import org.jspecify.annotations.Nullable;
@@ -105,6 +106,11 @@ public final class ModelProgram {
                             .require(ObservedToken.onHost(machine.name(), machine.token.get()));
                 }
                 machine.token = Optional.of(owner.claimant().current().token());
+            }
+
+            @Override
+            public RestoreSite inspectForRestore(HostSpec host, EtcdVersion version) {
+                return new RestoreSite(Optional.empty(), 0, world.machine(host).restoreObstacle);
             }
 
             @Override

@@ -303,6 +303,11 @@ public final class ModelSite implements AutoCloseable {
         return at(host)::freeDisk;
     }
 
+    /// Makes a host report why no data can be restored on it.
+    public void obstructRestore(int host, String obstacle) {
+        at(host).restoreObstacle = Optional.of(obstacle);
+    }
+
     /// Makes the manager's requests to a member time out, and returns the action that ends that.
     public Runnable cutFromManager(int host) {
         world.network().cutClient(host - 1, 1);
