@@ -20,7 +20,6 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent.Placement;
-import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.ReplacementSnapshot;
