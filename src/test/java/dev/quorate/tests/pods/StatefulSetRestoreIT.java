@@ -180,6 +180,35 @@ class StatefulSetRestoreIT {
         assertNothingRemains(etcd);
     }
 
+    /// Such an undo stops the members before it chooses its source.
+    @Test
+    void undoesAnUnfinishedRestoreInAnotherPod() throws Exception {
+        var etcd = kubernetes.etcd("unfinished");
+        var release = HelmRelease.of(kubernetes, etcd).with(NAMED).with(RIGHTS);
+        release.install();
+        long before = etcd.revision();
+        release.awaitArchived(before);
+        etcd.etcdctl("put", "last", "write");
+        // The restore waits for this pod to disappear.
+        kubectl(
+                etcd,
+                "patch pod etcd-0 -p '{\"metadata\":{\"finalizers\":[\"example.com/hold\"]}}'");
+        String restore = "restore run -c prod --in-place --confirm prod --to-revision " + before;
+        var killed = CompletableFuture.supplyAsync(() -> release.run(restore.split(" ")));
+        try {
+            kubectl(etcd, "wait statefulset etcd --for 'jsonpath={.spec.replicas}=0' --timeout 4m");
+            release.replacePod();
+        } finally {
+            kubectl(etcd, "patch pod etcd-0 -p '{\"metadata\":{\"finalizers\":null}}'");
+        }
+        assertThat(killed.get().exitCode()).isNotZero();
+
+        assertThat(succeed(release, UNDO).err()).contains("Stopped etcd", "every member matches");
+
+        assertThat(etcd.etcdctl("get", "last")).contains("write");
+        assertNothingRemains(etcd);
+    }
+
     /// The daemon has no API rights, so it learns of the restore only from the store.
     @Test
     void restoresFromAWorkstationWhileEtcdIsDown() throws Exception {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -220,6 +221,51 @@ class RecoverySourceScenariosTest {
             assertThat(restore.find()).isTrue();
             story.day.run(List.of(restore.group(1).split(" "))).expect(0);
             assertNothingLost(story);
+        });
+    }
+
+    @Test
+    void oldMemberThatRunsAfterTheComparisonCausesAnotherOne() throws IOException {
+        Story.play(story -> {
+            ModelSite site = story.deployment.site;
+            List.of(1, 2).forEach(site::cutFromPeers);
+            story.deployment.pass(5);
+            Path record = story.deployment.home().resolve("clusters/prod/record.json");
+            var reconnect = new AtomicReference<Runnable>();
+            // The stop misses h3, and the other two are a majority.
+            story.deployment.manager.atEachStep((_, _) -> {
+                if (reconnect.get() == null && Files.readString(record).contains("RESTORING")) {
+                    reconnect.set(site.cutManagement(3));
+                    story.deployment.copiedData =
+                            (_, _) -> {
+                                story.deployment.copiedData = (_, _) -> {};
+                                reconnect.get().run();
+                            };
+                }
+            });
+
+            assertThat(story.run(RECOVER).err())
+                    .contains("an old member is running again")
+                    .doesNotContain("Installed");
+
+            assertThat(story.run(RECOVER + " --dry-run").expect(0).err())
+                    .containsPattern("prod-3 +h3 +\\d+ +exact");
+        });
+    }
+
+    @Test
+    void undoSavesLaterWritesOfOldMembersThatHaveReturned() throws Exception {
+        Story.play(story -> {
+            var day = new PartitionDay(story.deployment, story.day);
+            day.cutOff(List.of(1, 2));
+            story.run("dr recover-quorum --override unreachable-hosts --reason off").expect(0);
+            day.heal();
+            atPrompt(story, command -> command.sleep(ELECTION_AND_WRITES));
+
+            story.run("restore undo").expect(0);
+
+            day.followAdvice();
+            assertThat(day.status().out()).containsIgnoringCase("split brain");
         });
     }
 

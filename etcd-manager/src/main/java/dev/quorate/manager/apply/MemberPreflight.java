@@ -75,7 +75,10 @@ public record MemberPreflight(
                 Remedy override =
                         Remedy.repeat()
                                 .overriding(SafetyCheck.PREFLIGHT)
-                                .comment("only if you accept that members may stay down");
+                                .comment(
+                                        first.code() == ErrorCode.ETCD_DENIED
+                                                ? "only if this change restores Quorate's access"
+                                                : "only if you accept that members may stay down");
                 throw new Refuse(first.code(), first.problem(), first.remedy().or(override))
                         .error();
             }
@@ -135,7 +138,8 @@ public record MemberPreflight(
         boolean rewrites = steps.stream().anyMatch(PlanStep.Defragment.class::isInstance);
         boolean replaces = intent instanceof Intent.Replace;
         // A replacement leaves the old data behind, and its planner checks the new member's disk.
-        if (!replaces) {
+        // A stop is the first step of moving the data to a larger disk.
+        if (!replaces && !(intent instanceof Intent.Stop)) {
             checks.space(intent, affected);
         }
         if (!rewrites && steps.stream().noneMatch(PlanStep.RenewCertificates.class::isInstance)) {

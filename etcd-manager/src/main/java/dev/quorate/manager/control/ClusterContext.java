@@ -449,13 +449,16 @@ public record ClusterContext(
         return continues(state.journal().open(), intent);
     }
 
-    private static boolean continues(Optional<Operation> unfinished, Intent asked) {
+    static boolean continues(Optional<Operation> unfinished, Intent asked) {
         if (unfinished.isEmpty()) {
             return false;
         }
         Intent interrupted = unfinished.get().intent();
-        return interrupted.equals(asked)
-                || (interrupted instanceof Intent.Rollout && asked instanceof Intent.Rollout);
+        if (interrupted instanceof Intent.Rollout earlier
+                && asked instanceof Intent.Rollout later) {
+            return later.to().equals(earlier.to()) || later.to().equals(earlier.from());
+        }
+        return interrupted.equals(asked);
     }
 
     private Optional<MemberPreflight> preflightOf(Opened opened) throws IOException {

@@ -105,7 +105,7 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
     }
 
     /// Returns true if the [MemberPreflight] decides about them, which an operator can override, or
-    /// if the plan changes nothing or may finish an interrupted operation.
+    /// if the plan changes nothing or continues the interrupted operation.
     private boolean mayIgnorePeerCertificates(Intent intent, PlanPreview preview)
             throws IOException {
         if (preview.end() instanceof Decision.Refuse) {
@@ -114,6 +114,6 @@ record ManagedObserver(ClusterContext context, StoredClusterState state)
         return preview.steps().isEmpty()
                 || preview.steps().stream()
                         .anyMatch(next -> MemberPreflight.guards(intent, next.step()))
-                || state.journal().open().isPresent();
+                || ClusterContext.continues(state.journal().open(), intent);
     }
 }

@@ -171,10 +171,15 @@ public record DataReplacement(
         DataReport stopped = driver.report(observation.take());
         // The stop skips a host that is unreachable at that moment.
         if (stopped.runs(next.source().orElseThrow().incarnation())) {
-            throw ErrorCode.CONFLICT.error(
-                    "cannot compare the sources: an old member is running again", Remedy.repeat());
+            throw oldMemberRuns();
         }
         return stopped;
+    }
+
+    private static OperatorException oldMemberRuns() {
+        return ErrorCode.CONFLICT.error(
+                "an old member is running again, and may have accepted more writes",
+                Remedy.repeat());
     }
 
     /// Stages the data after [#stopSource], and makes the replacement resumable with that data.
@@ -276,6 +281,11 @@ public record DataReplacement(
                     if (!state.hasSnapshot(request.incarnation())
                             || !DataReplacementPlanner.mayInstall(request, report)) {
                         throw changed(state.name());
+                    }
+                    if (DataReplacementPlanner.sourceRunsAgain(record, report)) {
+                        // Without the snapshot, the next run compares the sources again.
+                        source.delete(request.incarnation());
+                        throw oldMemberRuns();
                     }
                     driver.apply(phase, request, source, lock);
                 }

@@ -200,6 +200,21 @@ public final class DataReplacementPlanner {
         };
     }
 
+    /// Returns whether a member whose data the recorded replacement has read is running, so that
+    /// the snapshot may lack its writes. The writes on unfenced hosts are saved as a split brain
+    /// instead.
+    public static boolean sourceRunsAgain(ClusterRecord record, DataReport report) {
+        InPlace last = record.inPlace().orElseThrow();
+        if (last.source().isEmpty()) {
+            return false;
+        }
+        String source = last.source().get().incarnation();
+        List<String> unfenced = last.unfenced().orElse(List.of());
+        return report.hosts().stream()
+                .filter(at -> at.incarnation().equals(source) && !unfenced.contains(at.host()))
+                .anyMatch(at -> at.activity() != Activity.STOPPED);
+    }
+
     /// Returns the record as the hosts and the backups show it: with the newest incarnation, and
     /// `ACTIVE` if nothing remains of its replacement.
     ///

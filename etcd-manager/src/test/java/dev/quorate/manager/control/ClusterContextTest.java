@@ -13,6 +13,7 @@ import dev.quorate.manager.control.Cluster.Request;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.plan.model.MemberSettings;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ReleaseOrigin;
@@ -58,6 +59,35 @@ class ClusterContextTest {
             assertThat(cluster.state().journal().operations())
                     .extracting(Operation::members, Operation::closed)
                     .containsExactly(tuple(Optional.of(3), true), tuple(Optional.of(5), false));
+        }
+    }
+
+    /// Such an intent passes the preflight.
+    @Test
+    void onlyTheResumeAndTheRollbackContinueAnInterruptedRollout(@TempDir Path directory)
+            throws Exception {
+        var spec = spec(directory);
+        var old = MemberSettings.of(spec.requireManaged());
+        var changed =
+                MemberSettings.of(spec.requireManaged().withFlags(Map.of("max-txn-ops", "256")));
+        var other =
+                MemberSettings.of(spec.requireManaged().withFlags(Map.of("max-txn-ops", "512")));
+
+        try (var cluster = clusters(directory).prepare(spec, "", Optional.empty());
+                var lock = cluster.lock(Role.OPERATION, "apply", "ann")) {
+            var context = cluster.context();
+            context.open(request(new Intent.Rollout(old, changed, false, false)), spec, lock);
+
+            assertThat(
+                            context.continuesInterrupted(
+                                    new Intent.Rollout(changed, changed, false, false)))
+                    .isTrue();
+            assertThat(context.continuesInterrupted(new Intent.Rollout(changed, old, false, false)))
+                    .isTrue();
+            assertThat(
+                            context.continuesInterrupted(
+                                    new Intent.Rollout(changed, other, false, false)))
+                    .isFalse();
         }
     }
 

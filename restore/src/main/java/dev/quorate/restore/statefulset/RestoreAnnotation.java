@@ -96,13 +96,20 @@ public record RestoreAnnotation(
         }
     }
 
+    boolean knowsMoreThan(ClusterRecord record) {
+        if (record.state() == State.DESTROYED) {
+            return false;
+        }
+        if (record.state() == State.RESTORING && record.incarnation().equals(incarnation)) {
+            // An undo that stops the members first has no origin until it has chosen its source.
+            return finished || (record.origin().isEmpty() && !origin.isEmpty());
+        }
+        return newerThan(record);
+    }
+
     private Optional<ClusterRecord> update(Cluster cluster) throws IOException {
         var record = cluster.record();
-        var ended =
-                finished
-                        && record.state() == State.RESTORING
-                        && record.incarnation().equals(incarnation);
-        if (record.state() == State.DESTROYED || !(ended || newerThan(record))) {
+        if (!knowsMoreThan(record)) {
             return Optional.empty();
         }
         return Optional.of(

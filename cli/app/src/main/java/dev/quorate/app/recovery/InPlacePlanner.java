@@ -145,6 +145,13 @@ public final class InPlacePlanner implements Closeable {
             return losses;
         }
 
+        /// Returns whether the source has every write of its incarnation. An undo discards the
+        /// writes of another one.
+        boolean hasEveryWrite() {
+            return choice.losses().isEmpty()
+                    && (discards.isEmpty() || request().kind() == Request.Kind.UNDO);
+        }
+
         /// Returns the outcome, if this is a quorum recovery.
         Optional<InPlaceResult.Recovered> recovered() {
             if (request().kind() != Request.Kind.RECOVERY) {

@@ -209,13 +209,13 @@ public final class InPlaceRun {
     private void requireNoLess(Work chosen, Work confirmed) {
         List<String> unreadable = chosen.choice().unreadableSince(confirmed.choice());
         String problem;
-        if (!unreadable.isEmpty() && !chosen.losses().isEmpty()) {
+        if (!unreadable.isEmpty() && !chosen.hasEveryWrite()) {
             problem = "cannot read " + String.join("; ", unreadable);
         } else if (chosen.order().revision() < confirmed.order().revision()) {
             problem =
                     "the best source has revision %d, and the plan had %d"
                             .formatted(chosen.order().revision(), confirmed.order().revision());
-        } else if (confirmed.losses().isEmpty() && !chosen.losses().isEmpty()) {
+        } else if (confirmed.hasEveryWrite() && !chosen.hasEveryWrite()) {
             problem = "writes may be lost, which the plan had ruled out";
         } else if (!chosen.version().equals(confirmed.version())) {
             problem = "the best source needs etcd " + chosen.version();

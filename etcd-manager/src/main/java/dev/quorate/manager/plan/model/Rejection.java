@@ -42,11 +42,11 @@ public record Rejection(String url, ProbeResult.NoResponse cause) {
         }
         List<Rejection> all =
                 view.probes().keySet().stream().flatMap(url -> at(url, view).stream()).toList();
-        long members =
+        boolean tooMany =
                 view.adopted()
-                        ? view.endpoints().size()
-                        : view.hosts().stream().filter(HostView::owned).count();
-        return 2L * all.size() >= members ? all.stream().findFirst() : Optional.empty();
+                        ? 2L * all.size() > view.endpoints().size()
+                        : 2L * all.size() >= view.hosts().stream().filter(HostView::owned).count();
+        return tooMany ? all.stream().findFirst() : Optional.empty();
     }
 
     private static Optional<Rejection> at(String url, ClusterView view) {
