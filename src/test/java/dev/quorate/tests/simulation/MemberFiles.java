@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -100,29 +101,57 @@ final class MemberFiles {
     /// Writes a `member` directory whose database includes its whole log, so that no etcd must
     /// replay it.
     static void write(MemberImage member, Path directory) throws IOException {
+        write(member, List.of(), directory);
+    }
+
+    /// Writes a `member` directory whose log ends in a request that only etcd can replay.
+    static void writeWithUnappliedPut(MemberImage member, Path directory) throws IOException {
+        // An InternalRaftRequest of `raft_internal.proto`, with a put and a header.
+        byte[] request =
+                new Message.Writer()
+                        .bytes(4, new Message.Writer().bytes(1, utf8(key(0))).toArray())
+                        .bytes(100, new Message.Writer().number(1, 1).toArray())
+                        .toArray();
+        write(member, List.of(request), directory);
+    }
+
+    private static void write(MemberImage member, List<byte[]> unapplied, Path directory)
+            throws IOException {
         Files.write(
                 Files.createDirectories(directory.resolve("snap")).resolve("db"),
                 database(member).withoutTrailer().array());
         var log = new ByteArrayOutputStream();
         var checksum = new CRC32C();
-        for (var record :
-                List.of(
-                        Map.entry(CHECKSUM, new Message.Writer()),
-                        Map.entry(
-                                METADATA,
-                                new Message.Writer()
-                                        .number(1, member.memberId())
-                                        .number(2, member.clusterId())),
-                        Map.entry(
-                                ENTRY,
-                                new Message.Writer()
-                                        .number(2, member.term())
-                                        .number(3, member.index())),
-                        Map.entry(
-                                HARD_STATE,
-                                new Message.Writer()
-                                        .number(1, member.term())
-                                        .number(3, member.index())))) {
+        var records =
+                new ArrayList<>(
+                        List.of(
+                                Map.entry(CHECKSUM, new Message.Writer()),
+                                Map.entry(
+                                        METADATA,
+                                        new Message.Writer()
+                                                .number(1, member.memberId())
+                                                .number(2, member.clusterId())),
+                                Map.entry(
+                                        ENTRY,
+                                        new Message.Writer()
+                                                .number(2, member.term())
+                                                .number(3, member.index())),
+                                Map.entry(
+                                        HARD_STATE,
+                                        new Message.Writer()
+                                                .number(1, member.term())
+                                                .number(3, member.index()))));
+        long index = member.index();
+        for (byte[] request : unapplied) {
+            records.add(
+                    Map.entry(
+                            ENTRY,
+                            new Message.Writer()
+                                    .number(2, member.term())
+                                    .number(3, ++index)
+                                    .bytes(4, request)));
+        }
+        for (var record : records) {
             byte[] data = record.getValue().toArray();
             checksum.update(data);
             appendFrame(

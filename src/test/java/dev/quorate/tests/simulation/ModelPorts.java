@@ -2,6 +2,8 @@ package dev.quorate.tests.simulation;
 
 import dev.quorate.Clock;
 import dev.quorate.Deadline;
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.wiring.Ports;
@@ -159,7 +161,10 @@ final class ModelPorts {
         @Override
         public EtcdBinaries binaries(
                 EtcdVersion version, Platform platform, ProgressListener progress) {
-            return ModelSite.binaries(version);
+            return find(version, platform)
+                    .orElseThrow(() ->
+                            ErrorCode.ETCD_NOT_FOUND.error(
+                                    "cannot download etcd " + version, Remedy.RETRY));
         }
 
         @Override

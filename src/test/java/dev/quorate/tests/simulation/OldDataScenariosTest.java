@@ -116,4 +116,22 @@ class OldDataScenariosTest {
             expectUnexamined(story, "the host with the data to compare it with is unreachable");
         });
     }
+
+    @Test
+    void missingEtcdOnThisMachinePostponesTheComparison() throws IOException {
+        Story.play(story -> {
+            MemberImage replaced = story.deployment.site.applied(2).orElseThrow();
+            restoreWithoutH1(story);
+            story.deployment.copiedData =
+                    (host, member) -> {
+                        if (!host.equals("h1")) {
+                            Directories.delete(member);
+                            MemberFiles.writeWithUnappliedPut(replaced, member);
+                            story.deployment.etcdInstalled = false;
+                        }
+                    };
+
+            expectUnexamined(story, "cannot download etcd");
+        });
+    }
 }

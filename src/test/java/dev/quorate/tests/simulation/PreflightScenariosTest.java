@@ -229,4 +229,15 @@ class PreflightScenariosTest {
                         assertThat(story.run("cluster defrag --threshold 0").expect(0).err())
                                 .containsPattern("note:  the free disk space .* was not checked"));
     }
+
+    @Test
+    void upgradeNeedsRoomForASecondLogSegmentAndACopyOfTheDatabase() throws IOException {
+        Story.play(story -> {
+            story.deployment.site.reportFreeSpace(3, 128L << 20);
+
+            expectRefusal(
+                    story.run("cluster upgrade 3.7.3"), "prod-3 needs", "host h3 has 128 MiB free");
+            story.run("member restart prod-3").expect(0);
+        });
+    }
 }

@@ -70,7 +70,7 @@ class RecoveryRefusalsTest {
         return ManagerState.open(story.deployment.home()).clusterDirectory(Deployment.CLUSTER);
     }
 
-    private static boolean isBetweenOperations(Story story) {
+    static boolean isBetweenOperations(Story story) {
         try {
             return state(story).journal().operations().getLast().closed();
         } catch (IOException failed) {

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.simulation.RemedyJson;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Site;
@@ -16,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -315,6 +319,119 @@ class RecoverySourceScenariosTest {
             assertThat(story.run(RECOVER + " --dry-run").expect(0).err())
                     .contains("Writes that never reached");
         });
+    }
+
+    @Test
+    void sourceWithALowerRevisionThanThePlanIsRefused() throws IOException {
+        Story.play(story -> {
+            MemberImage earlier = story.deployment.site.applied(3).orElseThrow();
+            story.deployment.pass(5);
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+            changeCopiesAtPrompt(story, (_, member) -> replace(member, earlier));
+
+            expectChangedSources(
+                    story,
+                    "the best source has revision %d, and the plan had"
+                            .formatted(earlier.keys().revision()));
+            recoverFromIntactCopies(story);
+        });
+    }
+
+    @Test
+    void lossThatThePlanHadRuledOutIsRefused() throws IOException {
+        Story.play(story -> {
+            story.deployment.wipe(1, false);
+            Runnable reconnect = story.deployment.site.cutFromPeers(2);
+            story.deployment.pass(5);
+            changeCopiesAtPrompt(
+                    story,
+                    (host, member) -> {
+                        if (host.equals("h2")) {
+                            Directories.delete(member.resolve("wal"));
+                        }
+                    });
+
+            expectChangedSources(story, "writes may be lost, which the plan had ruled out");
+            reconnect.run();
+            recoverFromIntactCopies(story);
+        });
+    }
+
+    @Test
+    void sourceThatNeedsAnotherEtcdThanThePlanIsRefused() throws IOException {
+        Story.play(story -> {
+            story.deployment.wipe(1, false);
+            story.deployment.wipe(2, false);
+            story.deployment.pass(5);
+            MemberImage own = story.deployment.site.logged(3, Optional.empty()).orElseThrow();
+            var upgraded =
+                    new MemberImage(
+                            own.clusterId(),
+                            own.memberId(),
+                            own.term(),
+                            own.index(),
+                            own.members(),
+                            own.minorVersion() + 1,
+                            own.keys());
+            changeCopiesAtPrompt(story, (_, member) -> replace(member, upgraded));
+
+            expectChangedSources(story, "the best source needs etcd 3.7");
+        });
+    }
+
+    @Test
+    void memberThatTheStopHasMissedIsNotRead() throws IOException {
+        Story.play(story -> {
+            ModelSite site = story.deployment.site;
+            story.deployment.wipe(1, true);
+            story.deployment.wipe(2, true);
+            StoredClusterState state =
+                    ManagerState.open(story.deployment.home()).clusterDirectory(Deployment.CLUSTER);
+            var copied = new ArrayList<String>();
+            // With h3 unreachable, the stop has no step. Its next side effect ends its journal.
+            story.deployment.manager.atEachStep((_, _) -> {
+                if (state.record().state() == ClusterRecord.State.RESTORING) {
+                    Runnable reconnect = site.cutManagement(3);
+                    story.deployment.copiedData = (host, _) -> copied.add(host);
+                    story.deployment.manager.atEachStep((_, _) -> {
+                        if (!state.journal().operations().getLast().closed()) {
+                            story.deployment.manager.atEachStep((_, _) -> {});
+                            reconnect.run();
+                        }
+                    });
+                }
+            });
+
+            assertThat(story.run(RECOVER).err())
+                    .containsIgnoringWhitespaces("an old member is running again");
+            assertThat(site.runs(3)).isTrue();
+            assertThat(copied).isEmpty();
+
+            story.day.recover();
+            assertNothingLost(story);
+        });
+    }
+
+    private static void changeCopiesAtPrompt(Story story, Deployment.Damage change) {
+        atPrompt(story, _ -> story.deployment.copiedData = change);
+    }
+
+    private static void replace(Path member, MemberImage data) throws IOException {
+        Directories.delete(member);
+        MemberFiles.write(data, member);
+    }
+
+    private static void expectChangedSources(Story story, String problem) throws Exception {
+        assertThat(story.run(RECOVER).err())
+                .containsIgnoringWhitespaces("the sources have changed since the plan: " + problem);
+        assertThat(Site.HOSTS).noneMatch(story.deployment.site::runs);
+    }
+
+    private static void recoverFromIntactCopies(Story story) throws Exception {
+        story.deployment.copiedData = (_, _) -> {};
+        story.run(RECOVER).expect(0);
+        assertNothingLost(story);
     }
 
     private static void atPrompt(Story story, ModelManager.Mishap event) {

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.function.IntPredicate;
 
@@ -132,6 +133,25 @@ class RejectionScenariosTest {
 
             assertThat(runBriefly(story, "dr recover-quorum --from no-such-member").err())
                     .containsPattern("(?s)warning: etcd at .*warning: etcd at ");
+        });
+    }
+
+    @Test
+    void verificationReportsMembersThatRejectItAfterTheirStart() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            long old = story.deployment.site.served(1).clusterId();
+            // After the start, each member is probed once more to choose the next phase.
+            var probed = new HashSet<Integer>();
+            Fault.CERTIFICATE.strike(
+                    story.deployment,
+                    host ->
+                            story.deployment.site.served(host).clusterId() != old
+                                    && RecoveryRefusalsTest.isBetweenOperations(story)
+                                    && !probed.add(host));
+
+            assertThat(runBriefly(story, restore).err())
+                    .containsIgnoringWhitespaces(Fault.CERTIFICATE.text, "serve unverified data");
         });
     }
 }

@@ -46,6 +46,9 @@ final class Machine {
 
     Optional<String> restoreObstacle = Optional.empty();
 
+    /// What the host reports while its disk is not full.
+    long freeBytes = 1L << 40;
+
     /// Whether a [ModelNode] starts etcd here, with no start guard.
     boolean hasOwner;
 
@@ -176,7 +179,7 @@ final class Machine {
                                 ? new MemberProcess.None()
                                 : new MemberProcess.Running(pid, processStartedAt, commandLine),
                         visible.isEmpty() ? HostFacts.Data.NONE : HostFacts.Data.PRESENT,
-                        fullDisks > 0 ? 0 : 1L << 40,
+                        fullDisks > 0 ? 0 : freeBytes,
                         List.of(),
                         process == null ? failure : MemberFailure.NONE,
                         visible.isPresent() && young

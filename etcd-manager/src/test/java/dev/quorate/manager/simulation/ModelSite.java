@@ -303,6 +303,11 @@ public final class ModelSite implements AutoCloseable {
         return at(host)::freeDisk;
     }
 
+    /// Makes a host report this much free disk space. Its member keeps running.
+    public void reportFreeSpace(int host, long bytes) {
+        at(host).freeBytes = bytes;
+    }
+
     /// Makes a host report why no data can be restored on it.
     public void obstructRestore(int host, String obstacle) {
         at(host).restoreObstacle = Optional.of(obstacle);

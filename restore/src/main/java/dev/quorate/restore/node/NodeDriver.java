@@ -360,8 +360,7 @@ public final class NodeDriver implements InPlaceDriver {
         }
     }
 
-    private static void finish(EtcdNode node, Deadline deadline)
-            throws IOException, InterruptedException {
+    static void finish(EtcdNode node, Deadline deadline) throws IOException, InterruptedException {
         var why = node.startApi(deadline);
         if (why.isPresent()) {
             throw notReady(

@@ -72,10 +72,16 @@ public record Nodes(
             throw wrongHosts(cluster, "the spec lists no hosts");
         }
         var nodes = inspect(cluster, rebuild);
-        for (var failed : nodes.lost.values()) {
+        nodes.requireUsable();
+        return nodes;
+    }
+
+    /// Requires one usable node, and that each of the others is silent or empty.
+    void requireUsable() {
+        for (var failed : lost.values()) {
             if (failed.code() != ErrorCode.HOST_UNREACHABLE
                     && failed.code() != ErrorCode.NODE_EMPTY) {
-                throw failed.failure() == Failure.HOST_ACCESS && !nodes.usable.isEmpty()
+                throw failed.failure() == Failure.HOST_ACCESS && !usable.isEmpty()
                         ? failed.withRemedy(
                                 failed.remedy()
                                         .then(
@@ -86,10 +92,9 @@ public record Nodes(
                         : failed;
             }
         }
-        if (nodes.usable.isEmpty()) {
-            throw nodes.lost.firstEntry().getValue();
+        if (usable.isEmpty()) {
+            throw lost.firstEntry().getValue();
         }
-        return nodes;
     }
 
     private static Nodes inspect(Cluster cluster, Optional<ControlPlaneRebuild> rebuild)
@@ -202,11 +207,18 @@ public record Nodes(
     ///   confirmed that they are lost
     List<String> requireMembers(ClusterView view, ManagedDriver.Options options)
             throws IOException, InterruptedException {
-        var members = members(view);
         var ids = new ConcurrentHashMap<EtcdNode, String>();
         FanOut.onAll(
                 usable,
                 node -> node.shell().memberId().ifPresent(id -> ids.put(node, id.toString())));
+        return requireMembers(view, ids, options.skipUnreachable());
+    }
+
+    /// @param ids the member ID in each node's data, if it is readable
+    List<String> requireMembers(
+            ClusterView view, Map<EtcdNode, String> ids, boolean skipUnreachable)
+            throws IOException, InterruptedException {
+        var members = members(view);
         for (var node : usable) {
             var own = members.stream().filter(member -> member.runsOn(node, ids)).findFirst();
             var url = node.member().peerUrl();
@@ -272,7 +284,7 @@ public record Nodes(
                             "no host in the spec runs the member at %s, which vanished from the member list and may still have its data"
                                     .formatted(endpoint)));
         }
-        if (!omitted.isEmpty() && !options.skipUnreachable()) {
+        if (!omitted.isEmpty() && !skipUnreachable) {
             var first = omitted.firstEntry().getValue();
             throw first.withRemedy(
                     first.remedy()

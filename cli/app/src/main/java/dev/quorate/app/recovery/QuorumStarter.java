@@ -161,15 +161,9 @@ public record QuorumStarter(
                 cluster.clock().pause(Duration.ofSeconds(1));
                 view = observation.take();
             }
-            long known = InPlacePlanner.backedUpRevision(cluster);
-            if (hasQuorum(view) && !steps.isEmpty() && view.revision() < known) {
-                throw ErrorCode.UNSAFE.error(
-                        "cluster \"%s\" has quorum again, but at revision %d, and the backups have revision %d"
-                                .formatted(cluster.name(), view.revision(), known),
-                        "The members were started.",
-                        Subcommand.BACKUP_STATUS
-                                .on(cluster.name())
-                                .comment("shows the points that can be restored"));
+            if (hasQuorum(view) && !steps.isEmpty()) {
+                requireBackedUpRevision(
+                        cluster.name(), view.revision(), InPlacePlanner.backedUpRevision(cluster));
             }
             return hasQuorum(view) && !steps.isEmpty()
                     ? Optional.of(
@@ -180,6 +174,19 @@ public record QuorumStarter(
                                     "quorum restored",
                                     begun.elapsed()))
                     : Optional.empty();
+        }
+    }
+
+    /// Members that start below the last revision in the backups have lost acknowledged writes.
+    static void requireBackedUpRevision(String cluster, long revision, long backedUp) {
+        if (revision < backedUp) {
+            throw ErrorCode.UNSAFE.error(
+                    "cluster \"%s\" has quorum again, but at revision %d, and the backups have revision %d"
+                            .formatted(cluster, revision, backedUp),
+                    "The members were started.",
+                    Subcommand.BACKUP_STATUS
+                            .on(cluster)
+                            .comment("shows the points that can be restored"));
         }
     }
 

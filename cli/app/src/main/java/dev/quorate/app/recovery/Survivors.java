@@ -324,8 +324,7 @@ final class Survivors implements Closeable {
                                     .map(found -> " " + found.description())
                                     .collect(Collectors.joining()));
         }
-        var unchecked =
-                !notes.isEmpty() && backedUp > result.revision() - result.uncommittedEntries();
+        boolean comparisonFailed = !notes.isEmpty();
         for (var directory : directories.stream().filter(copies::containsKey).toList()) {
             for (var found : directory.damage()) {
                 if (result.verdict() != Verdict.EXACT
@@ -336,14 +335,28 @@ final class Survivors implements Closeable {
         }
         var point = new Point(new RestoreTarget.File(file), lineage);
         var source = RecoverySource.rescued(name, location, result, point, notes);
-        if (unchecked) {
-            return source.withProblem(
-                    "its last writes cannot be compared with the backups; pass --identity, or use"
-                            + " recover-quorum --from");
+        Optional<String> doubt = doubtAboutLastWrites(result, comparisonFailed, backedUp);
+        if (doubt.isPresent()) {
+            return source.withProblem(doubt.get());
         }
         return directories.stream().anyMatch(StoppedMember::declaredCorrupt)
                 ? source.withProblem("has a CORRUPT alarm; used only with recover-quorum --from")
                 : source;
+    }
+
+    /// Returns a problem if the backups may have other writes at the revisions of uncommitted
+    /// requests.
+    ///
+    /// @param backedUp the last revision in the backups, or 0
+    static Optional<String> doubtAboutLastWrites(
+            RescueResult result, boolean comparisonFailed, long backedUp) {
+        long committed = result.revision() - result.uncommittedEntries();
+        if (comparisonFailed && backedUp > committed) {
+            return Optional.of(
+                    "its last writes cannot be compared with the backups; pass --identity, or use"
+                            + " recover-quorum --from");
+        }
+        return Optional.empty();
     }
 
     private RescueResult rescue(String name, List<StoppedMember> directories, long last, Path file)
