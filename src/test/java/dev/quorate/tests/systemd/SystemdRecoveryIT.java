@@ -71,18 +71,38 @@ class SystemdRecoveryIT extends SystemdScenario {
                 };
 
         CommandRun recovery =
-                new InProcessCli(
-                                quorate.stateRoot(), InstantSource.system(), AdoptedRelease.OFFLINE)
-                        .confirming(
-                                all -> Ports.system(all, InstantSource.system()),
-                                "prod",
-                                thawWriteAndKill,
-                                "dr recover-quorum -c prod --override silent-members --reason hung"
-                                        .split(" "));
+                confirmAfter(
+                        thawWriteAndKill,
+                        "dr recover-quorum -c prod --override silent-members --reason hung");
 
         assertThat(recovery.expect(0).err())
                 .contains("1 new revision since the plan", "Data loss  none: ");
         assertServes("while the prompt waits", 1, 2, 3);
+    }
+
+    @Test
+    void refusesSettingsThatChangeAfterThePlanAndReportsAMemberThatExits() throws Exception {
+        start(Style.DEBIAN, "3.4.23");
+        String dropIn = "[Service]\nRestart=no\nExecStartPre=/usr/bin/test ! -e /srv/broken";
+        SystemdEtcd.append(node(3), "/etc/systemd/system/etcd.service.d/check.conf", dropIn);
+        node(3).succeed("systemctl daemon-reload");
+        List.of(node(1), node(2)).forEach(etcd::wipe);
+        Runnable moveData =
+                () ->
+                        SystemdEtcd.append(
+                                node(1), "/etc/default/etcd", "ETCD_DATA_DIR=/var/lib/etcd/other");
+
+        assertThat(confirmAfter(moveData, "dr recover-quorum -c prod").err())
+                .contains("changed after this plan was made")
+                .doesNotContain("Stopped etcd");
+
+        node(1).succeed("sed -i '$d' /etc/default/etcd");
+        assertThat(
+                        confirmAfter(
+                                        () -> node(3).succeed("touch /srv/broken"),
+                                        "dr recover-quorum -c prod")
+                                .err())
+                .contains("etcd has exited on node h3");
     }
 
     @Test
@@ -184,6 +204,12 @@ class SystemdRecoveryIT extends SystemdScenario {
         run(RECOVER + " --from h1").expect(0);
 
         assertServes("only on h1", 1, 2, 3);
+    }
+
+    private CommandRun confirmAfter(Runnable atPrompt, String command) {
+        InstantSource clock = InstantSource.system();
+        return new InProcessCli(quorate.stateRoot(), clock, AdoptedRelease.OFFLINE)
+                .confirming(all -> Ports.system(all, clock), "prod", atPrompt, command.split(" "));
     }
 
     private static String printed(CommandRun run, String part) {

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// What the members have revealed about their [V2Store], which no backup contains. It is stored,
+/// Records which keys the members have in their [V2Store], which no backup contains. It is stored,
 /// because the members may be down when their data is replaced.
 ///
 /// One member is enough to record a finding. It is removed only if no member contradicts that, so a
