@@ -1,8 +1,10 @@
 package dev.quorate.tests.restores;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.app.wiring.Ports;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.state.ClusterRecord.State;
@@ -13,6 +15,7 @@ import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.fixture.EtcdProcess;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
+import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
@@ -32,6 +35,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -139,6 +143,26 @@ class V2KeysIT {
         run(UNDO + CONFIRM).expectRefusal(6, "before the last restore, it had " + FOUND);
         assertThat(run(UNDO + CONFIRM + OVERRIDE).expect(0).err())
                 .contains("v2 store are not restored");
+    }
+
+    @Test
+    void keysThatAreWrittenWhileThePromptWaitsNeedTheOverride() throws Exception {
+        ManagedCluster cluster = createWithV2Api(1);
+        run("backup now -c prod").expect(0);
+        V2Client v2 = v2(cluster, 0);
+        InstantSource clock = InstantSource.system();
+        Runnable write =
+                () ->
+                        assertThatCode(() -> v2.run("set", "/coreos.com/network", "config"))
+                                .doesNotThrowAnyException();
+
+        CommandRun restore =
+                new InProcessCli(quorate.stateRoot())
+                        .confirming(
+                                all -> Ports.system(all, clock), "prod", write, RESTORE.split(" "));
+
+        assertThat(restore.expect(6).err()).containsSubsequence("Type the cluster name", FOUND);
+        assertThat(v2.run("get", "/coreos.com/network")).isEqualTo("config");
     }
 
     @Test

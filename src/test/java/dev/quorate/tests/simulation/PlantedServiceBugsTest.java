@@ -60,7 +60,8 @@ class PlantedServiceBugsTest {
                             "seedsWithAHiddenQuorumPass"),
                     new Bug(
                             "recovery/InPlaceRun",
-                            "cluster.requireNoQuorum(view, work.choice().from());",
+                            "planner.requireReplaceable(work.request(), work.choice().from(), view,"
+                                    + " served);",
                             "",
                             RecoverySourceScenariosTest.class,
                             "quorumThatReturnsWhileThePromptWaitsIsLeftAlone"),

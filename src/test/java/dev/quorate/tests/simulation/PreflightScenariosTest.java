@@ -151,6 +151,10 @@ class PreflightScenariosTest {
             assertThat(readiness(story)).isFalse();
             reconnect.run();
             assertThat(readiness(story)).isTrue();
+            List<Runnable> thaws =
+                    story.deployment.serving().stream().map(story.deployment.site::freeze).toList();
+            assertThat(readiness(story)).isFalse();
+            thaws.forEach(Runnable::run);
 
             EXPIRED_PEER_CERTIFICATES.open(story.deployment);
             assertThat(story.run("cluster status -o wide").out())

@@ -54,6 +54,24 @@ class RecoverySourceScenariosTest {
     }
 
     @Test
+    void restoreAndUndoDoNotStopMembersBehindABlockedClientPort() throws IOException {
+        Story.play(story -> {
+            story.run(story.backUp()).expect(0);
+            String restore = story.backUp();
+            atPrompt(
+                    story,
+                    _ -> story.deployment.serving().forEach(story.deployment.site::cutFromManager));
+
+            for (String command : List.of(restore, restore + " --dry-run", "restore undo")) {
+                assertThat(story.run(command).expect(6).err())
+                        .contains("--override silent-members");
+            }
+
+            assertThat(story.deployment.serving()).hasSize(3);
+        });
+    }
+
+    @Test
     void overrideLosesNoWriteOfMembersThatWereServing() throws IOException {
         Story.play(story -> {
             ModelSite site = story.deployment.site;

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// What a member reveals about the keys of the v2 API. etcd 3.4 and 3.5 store them in the Raft log
-/// and the `.snap` files, and not in the database, so no snapshot contains them.
+/// Describes a member's keys in the v2 API. etcd 3.4 and 3.5 store them in the Raft log and the
+/// `.snap` files, and not in the database, so no snapshot contains them.
 public sealed interface V2Store {
     /// Lists the top level, without keys that begin with `_`. It appends nothing to the Raft log.
     String PATH = "/v2/keys/?sorted=true";

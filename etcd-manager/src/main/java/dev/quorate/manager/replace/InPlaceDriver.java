@@ -46,12 +46,12 @@ public interface InPlaceDriver extends AutoCloseable {
         return observation.take();
     }
 
-    /// Returns the members of the record's incarnation that are running. Only a target that
-    /// [#recoversQuorum] knows them.
+    /// Returns the members of the record's incarnation that are running. A StatefulSet reports
+    /// none, because its running pods may be in a crash loop.
     ///
     /// @param seen as for [#report(ClusterView)]
     default RunningMembers running(ClusterView seen) throws IOException, InterruptedException {
-        throw new IllegalStateException("this target has no quorum recovery");
+        return new RunningMembers(0, List.of());
     }
 
     /// Returns the etcd version that the members last ran.

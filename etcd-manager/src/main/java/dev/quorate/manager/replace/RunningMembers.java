@@ -40,14 +40,13 @@ public record RunningMembers(int voters, List<Member> running) {
         return askLocally
                 .then(
                         Remedy.check(
-                                "after an answer or a certificate error, etcd works and may be"
-                                        + " serving clients; repair the path from this machine, and"
-                                        + " run:"))
+                                "unless that times out, etcd works and may be serving clients;"
+                                        + " repair the path from this machine, and run:"))
                 .then(Subcommand.CLUSTER_STATUS.on(cluster))
                 .then(
                         Remedy.check(
-                                "after a timeout, etcd hangs; to stop the members and recover from"
-                                        + " their data, run:"))
+                                "if it times out, etcd hangs; to stop the members and continue,"
+                                        + " run:"))
                 .then(Remedy.repeat().overriding(SafetyCheck.SILENT_MEMBERS));
     }
 }

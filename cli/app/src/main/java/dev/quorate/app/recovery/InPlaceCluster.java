@@ -16,6 +16,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.spec.Capability;
@@ -155,9 +156,7 @@ record InPlaceCluster(
     void requireNoQuorum(ClusterView view, Optional<String> from)
             throws IOException, InterruptedException {
         if (!QuorumStarter.hasQuorum(view)) {
-            if (!options.overrides().contains(SafetyCheck.SILENT_MEMBERS)) {
-                driver.running(view).requireNoHiddenQuorum(handle.name(), view.endpointProblem());
-            }
+            requireNoSilentMajority(view);
             return;
         }
         var serving =
@@ -176,6 +175,25 @@ record InPlaceCluster(
                     ErrorCode.NOT_APPLICABLE,
                     "cluster \"%s\" has quorum, so there is nothing to recover",
                     insteadOfRecovery(others));
+        }
+    }
+
+    /// Refuses a restore or an undo that could neither save the state of members that may be
+    /// serving, nor verify their successors. The preflight decides about members that reject
+    /// Quorate, because a restore may cure that.
+    void requireResponsive(ClusterView view) throws IOException, InterruptedException {
+        boolean rejected =
+                view.probes().values().stream().anyMatch(probe -> probe.refusal().isPresent())
+                        || !view.answers().stream().allMatch(Answered::acceptsLogin);
+        if (!QuorumStarter.hasQuorum(view) && !rejected) {
+            requireNoSilentMajority(view);
+        }
+    }
+
+    private void requireNoSilentMajority(ClusterView view)
+            throws IOException, InterruptedException {
+        if (!options.overrides().contains(SafetyCheck.SILENT_MEMBERS)) {
+            driver.running(view).requireNoHiddenQuorum(handle.name(), view.endpointProblem());
         }
     }
 

@@ -256,7 +256,11 @@ public final class InPlacePlanner implements Closeable {
             return resumption(report);
         }
 
-        checkV2Keys(request);
+        requireReplaceable(
+                request,
+                Optional.empty(),
+                view,
+                DataReplacementPlanner.mayHaveServed(cluster.record(), report));
         InPlaceDriver.Layout layout = place(cluster.version());
         RestoreTarget point = pinned(target, request);
         RestoreService.Plan source =
@@ -332,20 +336,36 @@ public final class InPlacePlanner implements Closeable {
                 DataReplacementPlanner.source(cluster.record(), report, request)
                         .orElseThrow(this::neverRestored);
 
-        // The members of an unfinished replacement's source are superseded, whatever they serve.
-        if (request.kind() == Request.Kind.RECOVERY
-                && DataReplacementPlanner.mayHaveServed(cluster.record(), report)) {
-            cluster.requireNoQuorum(view, from);
-        }
-        checkV2Keys(request);
+        requireReplaceable(
+                request,
+                from,
+                view,
+                DataReplacementPlanner.mayHaveServed(cluster.record(), report));
         InPlaceDriver.Layout layout = place(cluster.version());
         SelectedData data = selectBest(request, state, from, report, layout);
         return plan(request, data, report, layout);
     }
 
+    /// Refuses if the state of the old members forbids the replacement. This runs for the plan, and
+    /// again for the last observation before they are superseded.
+    ///
+    /// @param served false if an unfinished replacement has superseded them already
+    void requireReplaceable(
+            Request request, Optional<String> from, ClusterView seen, boolean served)
+            throws IOException, InterruptedException {
+        if (request.kind() == Request.Kind.RECOVERY) {
+            if (served) {
+                cluster.requireNoQuorum(seen, from);
+            }
+        } else if (!cluster.restoring()) {
+            cluster.requireResponsive(seen);
+        }
+        checkV2Keys(request, seen);
+    }
+
     /// The command that resumes a replacement has no override, and may have to plan again.
-    private void checkV2Keys(Request request) throws IOException {
-        v2Keys = V2Keys.refresh(cluster.handle(), view);
+    private void checkV2Keys(Request request, ClusterView seen) throws IOException {
+        v2Keys = V2Keys.refresh(cluster.handle(), seen);
         boolean overridden = cluster.options().overrides().contains(SafetyCheck.V2_KEYS);
         if (!overridden && !cluster.wasUnfinished(request)) {
             v2Check().requireNoLoss(request);

@@ -247,9 +247,7 @@ public final class InPlaceRun {
             Work work, HeldLock lock, ClusterView view, boolean served)
             throws IOException, InterruptedException {
         time.end(Part.INSTALL);
-        if (served && work.request().kind() == Request.Kind.RECOVERY) {
-            cluster.requireNoQuorum(view, work.choice().from());
-        }
+        planner.requireReplaceable(work.request(), work.choice().from(), view, served);
         Optional<String> saved = Optional.empty();
         if (served && QuorumStarter.hasQuorum(view)) {
             saved = saveCurrentState(view);

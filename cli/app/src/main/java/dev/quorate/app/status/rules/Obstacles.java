@@ -5,8 +5,10 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult.NoResponse;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.restore.DiskSpaceCheck;
 
@@ -100,6 +102,16 @@ final class Obstacles {
                 return Optional.of("host %s has too little free space".formatted(host.name()));
             }
         }
+        if (mayHideQuorum(facts.view())) {
+            return Optional.of("members may be running, but do not respond");
+        }
         return Optional.empty();
+    }
+
+    /// A stopped member refuses the connection, so a timeout means a blocked path or a hung member.
+    private static boolean mayHideQuorum(ClusterView view) {
+        return view.answers().stream().noneMatch(Answered::linearizable)
+                && view.probes().values().stream()
+                        .anyMatch(probe -> probe instanceof NoResponse && probe.late());
     }
 }
