@@ -361,7 +361,19 @@ class UpgradeIT {
         try (var volume = Volume.under(new Disk(cluster, "local-1"))) {
             quorate.succeed("member", "start", "-c", "tight", "--yes");
             volume.fill();
-            upgrade(cluster, NEW).expectRefusal(REFUSED, "free, and needs 128 MiB");
+            // The only member cannot stop without an outage, which has its own override.
+            quorate.run(
+                            "cluster",
+                            "upgrade",
+                            NEW,
+                            "-c",
+                            "tight",
+                            "--yes",
+                            "--override",
+                            "quorum-margin",
+                            "--reason",
+                            "test")
+                    .expectRefusal(REFUSED, "tight-1 needs 128 MiB to start again");
         }
     }
 
