@@ -78,6 +78,7 @@ final class RecoveryDay {
     private int changesAtPrompt;
     private boolean changedBeforePrompt;
     private boolean prompted;
+    private boolean gaveUpHosts;
 
     RecoveryDay(Story story, long seed) {
         this.story = story;
@@ -109,6 +110,9 @@ final class RecoveryDay {
         deployment.pass(10);
         if (command == Command.RECOVERY && RESULT.matcher(last.out()).find()) {
             checkReport(last, majorityLostBefore);
+        }
+        if (gaveUpHosts && last.exitCode() == 0) {
+            acceptSavedWrites();
         }
         // This also checks that a confirmed plan has announced each lost write.
         story.day.recover();
@@ -264,6 +268,7 @@ final class RecoveryDay {
             } else if (run.err().contains("--override unreachable-hosts --reason REASON")
                     && onlyMinorityIsOff()) {
                 lostLogs.addAll(hostsWith(Fault.POWERED_OFF));
+                gaveUpHosts = true;
                 return story.run(line + " --override unreachable-hosts --reason off");
             } else if (!open.isEmpty()) {
                 end(pick(open));
@@ -283,6 +288,15 @@ final class RecoveryDay {
                 .filter(each -> each.fault() == fault)
                 .forEach(each -> hosts.addAll(each.hosts()));
         return hosts;
+    }
+
+    /// A host that was given up can return with writes that the recovery has announced as lost.
+    /// Quorate saves them, and leaves the decision to the operator.
+    private void acceptSavedWrites() throws IOException, InterruptedException {
+        story.run("cluster apply");
+        if (story.run("cluster status").out().contains("split brain")) {
+            story.run("backup accept-loss").expect(0);
+        }
     }
 
     private void checkReport(CommandRun recovery, boolean majorityLostBefore) {

@@ -191,6 +191,10 @@ class RecoverySourceScenariosTest {
 
             assertThat(recovery.err()).containsPattern("prod-3 .* differs from other members");
             assertThat(recovery.json().at("/recovered/source").asString()).isEqualTo("backup");
+            assertThat(recovery.err())
+                    .contains(
+                            "served as revision "
+                                    + recovery.json().path("servedRevision").asLong());
         });
     }
 

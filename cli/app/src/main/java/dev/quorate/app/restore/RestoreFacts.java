@@ -230,8 +230,13 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     /// Returns the highest known revision that clients may have seen.
     public long highestRevision() throws IOException {
         return Math.max(
-                Math.max(highestStored, live.map(LiveRevision::revision).orElse(0L)),
+                highestStoredOrLive(),
                 RelatedClusters.of(scope.managerState(), scope.name()).highestRevision());
+    }
+
+    /// Like [#highestRevision], but without the records of this manager.
+    long highestStoredOrLive() {
+        return Math.max(highestStored, live.map(LiveRevision::revision).orElse(0L));
     }
 
     Optional<ClusterSpec> spec() throws IOException {

@@ -43,11 +43,14 @@ record RestorePlanner(Clusters clusters, RestoreRequest request) {
     }
 
     RestorePlan plan(RestoreFacts sources, RestorePoint point) throws IOException {
-        var bump = request.bump(sources.highestRevision());
+        // A request in place has the recorded revision from before the replacement raised it.
+        boolean inPlace = request.destination() instanceof RestoreRequest.InPlace;
+        var bump =
+                request.bump(inPlace ? sources.highestStoredOrLive() : sources.highestRevision());
         EtcdVersion backup = RestorePlan.backupVersion(point);
         EtcdVersion wanted = request.version().orElse(backup.runnable());
         var plan = new RestorePlan(point, new RebuildOptions(bump, request.keepHistory(), wanted));
-        if (request.destination() instanceof RestoreRequest.InPlace) {
+        if (inPlace) {
             plan = plan.inPlaceOf(wanted);
         }
         VersionCompatibility.check(backup, plan.version());
