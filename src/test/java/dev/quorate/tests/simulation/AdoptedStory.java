@@ -12,6 +12,7 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.tests.fixture.CommandRun;
 
 import java.io.IOException;
@@ -145,7 +146,8 @@ final class AdoptedStory {
                         new SpecReader(store).readStored("spec", yaml).orThrow(),
                         Map.of(),
                         Optional.empty(),
-                        Optional.empty())
+                        Optional.empty(),
+                        SettingsConfirmation.NONE)
                 .close();
     }
 

@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.GameDay;
@@ -141,7 +142,8 @@ final class Story {
                         new SpecReader(deployment.store()).readStored("spec", yaml).orThrow(),
                         Map.of(),
                         Optional.empty(),
-                        Optional.empty())
+                        Optional.empty(),
+                        SettingsConfirmation.NONE)
                 .close();
         run("backup now").expect(0);
     }

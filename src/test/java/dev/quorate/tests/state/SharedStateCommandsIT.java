@@ -15,6 +15,7 @@ import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -279,7 +280,10 @@ class SharedStateCommandsIT {
             services.clusters()
                     .managerState()
                     .clusterDirectory("own")
-                    .write(new SpecReader(directory).readStored("", spec).orThrow());
+                    .settings()
+                    .store(
+                            new SpecReader(directory).readStored("", spec).orThrow(),
+                            SettingsConfirmation.NONE);
         } finally {
             services.clusters().close();
         }

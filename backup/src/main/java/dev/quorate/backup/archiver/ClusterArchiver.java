@@ -38,10 +38,15 @@ public final class ClusterArchiver implements AutoCloseable {
     private final Archiver archiver;
     private final VerifyingKey key;
     private final CurrentSigner signer;
+    private final Cluster cluster;
+    private final ChainKeys keys;
 
-    private ClusterArchiver(WatchClient changes, Archiver archiver, ArchiverSetup setup) {
+    private ClusterArchiver(
+            WatchClient changes, Archiver archiver, ArchiverSetup setup, Cluster cluster) {
+        this.cluster = cluster;
         this.key = setup.key().verifyingKey();
         this.signer = new CurrentSigner(setup.state());
+        this.keys = setup.chains();
         this.changes = changes;
         this.archiver = archiver;
     }
@@ -74,14 +79,15 @@ public final class ClusterArchiver implements AutoCloseable {
     public static ClusterArchiver of(
             Cluster cluster, Context context, ArchiveSettings settings, ChangeListener listener)
             throws IOException, InterruptedException {
-        new AgeRecipients(cluster.spec().backup().recipients()).check();
+        var repository = BackupRepository.of(context.store(), context.storeAddress(), cluster);
+        AgeRecipients recipients = repository.recipients(cluster);
+        recipients.check();
         var view = cluster.observe(OBSERVE_DEADLINE);
         var record = cluster.record();
         SourceSelector.order(view, cluster.name());
         var lineage =
                 LineageId.of(view.membership().orElseThrow().clusterId(), record.incarnation());
         var key = cluster.pki().signer();
-        var repository = BackupRepository.of(context.store(), context.storeAddress(), cluster);
         var changes = cluster.etcd().newWatchClient();
         var setup =
                 new ArchiverSetup(
@@ -102,7 +108,7 @@ public final class ClusterArchiver implements AutoCloseable {
                         settings,
                         context.clock(),
                         WriterId.ofThisProcess());
-        return new ClusterArchiver(changes, new Archiver(setup, listener), setup);
+        return new ClusterArchiver(changes, new Archiver(setup, listener), setup, cluster);
     }
 
     private record Members(Cluster cluster) implements WatchSources {
@@ -143,9 +149,11 @@ public final class ClusterArchiver implements AutoCloseable {
         }
     }
 
-    /// Returns whether the signing key was rotated, so that a new archiver must take over.
+    /// Returns whether the signing key or the recipients were replaced, so that a new archiver must
+    /// take over.
     public boolean hasReplacedKey() throws IOException {
-        return signer.successorOf(key).isPresent();
+        return signer.successorOf(key).isPresent()
+                || !keys.recipients().equals(cluster.recipients());
     }
 
     public Archiver archiver() {

@@ -1,5 +1,6 @@
 package dev.quorate.backup.capture;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.capture.SnapshotCheck.PriorState;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
@@ -48,19 +49,18 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.V2Keys;
-import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.spec.Capability;
-import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.StateStore;
+import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -174,13 +174,13 @@ public final class SnapshotBackup {
         ScratchDirectory scratch = scratchWithSpaceFor(before.view());
 
         var warnings = new ArrayList<String>();
-        Optional<OperatorException> deposed =
+        Optional<OperatorException> onlyAdds =
                 repository.compareManager(cluster, before.prior().earlier());
         recordClusterInStore(lock, before, signer).ifPresent(warnings::add);
-        if (deposed.isPresent()) {
-            warnings.add(deposed.get().problem());
-        } else {
+        if (onlyAdds.isEmpty()) {
             publishSettings(lock, store).ifPresent(warnings::add);
+        } else if (onlyAdds.get().code() != ErrorCode.RESTORE_ONLY) {
+            warnings.add(onlyAdds.get().problem());
         }
 
         Path file = scratch.newFile();
@@ -217,7 +217,7 @@ public final class SnapshotBackup {
     }
 
     private AgeRecipients checkedRecipients() throws IOException, InterruptedException {
-        var recipients = new AgeRecipients(cluster.spec().backup().recipients());
+        AgeRecipients recipients = repository.recipients(cluster);
         recipients.check();
         return recipients;
     }
@@ -752,28 +752,31 @@ public final class SnapshotBackup {
             SigningKey signer)
             throws IOException, InterruptedException {
         Instant now = clock.instant();
-        FencingToken token = cluster.state().claims().current().token();
+        Optional<SettingsGate.Released> settings = repository.releaseSettings(cluster);
 
         lock.check();
-        Optional<Unreadable> untrusted =
-                repository.claim(
-                        new ClusterManifest(
-                                cluster.name(),
-                                record.uid(),
-                                lineage,
-                                // The arguments of a hook may be secret, and this is not encrypted.
-                                SpecWriter.yaml(cluster.spec().withEndpointsHook(List.of())),
-                                membership.members().stream()
-                                        .map(member ->
-                                                new ClusterManifest.Member(
-                                                        member.name(),
-                                                        member.id(),
-                                                        member.peerUrls()))
-                                        .toList(),
-                                caCertificates(),
-                                now,
-                                Optional.of(token)),
-                        signer);
+        Optional<Unreadable> untrusted = Optional.empty();
+        if (settings.isPresent()) {
+            untrusted =
+                    repository.claim(
+                            new ClusterManifest(
+                                    cluster.name(),
+                                    record.uid(),
+                                    lineage,
+                                    settings.get().publicYaml(),
+                                    membership.members().stream()
+                                            .map(member ->
+                                                    new ClusterManifest.Member(
+                                                            member.name(),
+                                                            member.id(),
+                                                            member.peerUrls()))
+                                            .toList(),
+                                    caCertificates(),
+                                    now,
+                                    Optional.of(settings.get().token())),
+                            signer);
+        }
+
         // If the owner of an external cluster replaces it later, the fork point is unknown.
         boolean replaced =
                 ownerMayRestore()

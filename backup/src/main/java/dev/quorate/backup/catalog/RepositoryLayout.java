@@ -41,6 +41,11 @@ public record RepositoryLayout(String cluster) {
                 || object.text().startsWith(cluster + "/pruned/");
     }
 
+    /// Returns whether an object has a cluster's spec, or belongs to one that does.
+    public boolean hasSettings(ObjectKey object) {
+        return List.of(clusterManifest(), claim(), escrow(), escrowSequence()).contains(object);
+    }
+
     public ObjectKey escrow() {
         return key("escrow.age");
     }

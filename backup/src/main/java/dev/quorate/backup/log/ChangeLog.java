@@ -32,6 +32,7 @@ import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ClusterData;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -395,7 +396,8 @@ public final class ChangeLog {
     private boolean publish(LocalSegment segment, Content content, PutCondition condition)
             throws IOException, InterruptedException {
         var key = layout.segment(segment.lineage(), segment.name());
-        var put = store.put(key, out -> send(segment, content, out), condition);
+        var data = new ClusterData(segment.recipients(), out -> send(segment, content, out));
+        var put = store.put(key, data, condition);
         return put instanceof PutResult.Stored
                 && readBack(key, segment.bytes()).equals(Optional.of(segment.stored()));
     }

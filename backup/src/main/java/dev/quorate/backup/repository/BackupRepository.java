@@ -23,6 +23,7 @@ import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.UntrustedRecords;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
@@ -48,9 +49,10 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.SettingsGate;
+import dev.quorate.manager.state.directory.SignedSettings;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -243,6 +245,11 @@ public final class BackupRepository {
         return ownership.requireOwner(uid, own);
     }
 
+    /// Returns the settings that a cluster may upload here; see [SettingsGate#release].
+    public Optional<SettingsGate.Released> releaseSettings(Cluster cluster) throws IOException {
+        return cluster.state().settings().release(signedSettings(cluster), isConfigured());
+    }
+
     /// Uploads the escrow, if the spec has one, and then the token. In this order, the store never
     /// shows a token that makes its escrow look outdated.
     ///
@@ -250,26 +257,33 @@ public final class BackupRepository {
     /// @return why the stored escrow or token may be outdated
     public Optional<String> publishSettings(Cluster cluster, boolean configured)
             throws IOException, InterruptedException {
-        StoredClusterState state = cluster.state();
-        FencingToken token = state.claims().current().token();
-        ClusterSpec spec = cluster.spec();
-        SigningKey key = cluster.pki().signer();
-        Optional<String> problem = Optional.empty();
-        if (!spec.backup().escrow().isEmpty()) {
-            problem = escrow().update(state, spec, configured, cluster.clock().instant());
+        Optional<SettingsGate.Released> released = releaseSettings(cluster);
+        if (released.isEmpty()) {
+            return Optional.of("the spec weakens the protection without confirmation");
         }
-        if (problem.isPresent() && state.claims().casAwaitEscrow(spec)) {
+
+        SettingsGate.Released settings = released.get();
+        StoredClusterState state = cluster.state();
+        SigningKey key = cluster.pki().signer();
+
+        Optional<String> problem = Optional.empty();
+        if (!settings.spec().backup().escrow().isEmpty()) {
+            problem =
+                    escrow().update(state, settings.spec(), configured, cluster.clock().instant());
+        }
+        if (problem.isPresent() && state.claims().casAwaitEscrow(settings.spec())) {
             return problem;
         }
-        claims(key.verifyingKey(), cluster.record().uid()).publish(token, spec, key);
+
+        claims(key.verifyingKey(), cluster.record().uid()).publish(settings, key);
         if (configured && problem.isEmpty()) {
-            state.claims().recordPublished(token);
+            state.settings().recordPublished(settings);
         }
         return problem;
     }
 
-    /// Compares a cluster's manager with the tokens of `claim.json` and these backups, and with the
-    /// succession records.
+    /// Compares a cluster's manager with the tokens of `claim.json` and these backups, with the
+    /// succession records, and with the signed settings.
     ///
     /// @return why this manager may only add objects
     public Optional<OperatorException> compareManager(Cluster cluster, List<Backup> backups)
@@ -277,14 +291,52 @@ public final class BackupRepository {
         Optional<FencingToken> newest =
                 claims(cluster.pki().signer().verifyingKey(), cluster.record().uid())
                         .newestToken(backups);
-        Optional<ClaimConflict> conflict =
+        Optional<OperatorException> deposed =
                 cluster.state()
                         .claims()
-                        .compare(newest.map(ObservedToken::inStore).stream().toList());
-        if (conflict.isEmpty() && store instanceof FencedStore fenced) {
-            return fenced.unknownSuccessorError();
+                        .compare(newest.map(ObservedToken::inStore).stream().toList())
+                        .map(ClaimConflict::error);
+        if (deposed.isEmpty() && store instanceof FencedStore fenced) {
+            deposed = fenced.unknownSuccessorError();
         }
-        return conflict.map(ClaimConflict::error);
+
+        SettingsGate gate = cluster.state().settings();
+        Optional<OperatorException> refusal =
+                gate.compare(signedSettings(cluster), isConfigured()).settingsRefusal();
+        if (refusal.isEmpty()) {
+            refusal = gate.refusal();
+        }
+        return deposed.isPresent() ? deposed : refusal;
+    }
+
+    /// Returns the recipients of new backups. Unless the manager's spec names them, they may be
+    /// those of this repository.
+    public AgeRecipients recipients(Cluster cluster) throws IOException {
+        SettingsGate gate = cluster.state().settings();
+        if (gate.mayKeepRecipients(cluster.spec())) {
+            var _ = compareManager(cluster, List.of());
+        }
+        return new AgeRecipients(cluster.recipients());
+    }
+
+    /// Refuses before anything is planned or announced. The store checks each deletion again.
+    ///
+    /// @throws OperatorException if this manager may delete nothing here
+    public void requireDeletable() throws IOException {
+        if (store instanceof FencedStore fenced) {
+            Optional<OperatorException> refusal = fenced.deletionRefusal();
+            if (refusal.isPresent()) {
+                throw refusal.get();
+            }
+        }
+    }
+
+    private SignedSettings signedSettings(Cluster cluster) throws IOException {
+        return claims(cluster.pki().signer().verifyingKey(), cluster.record().uid()).settings();
+    }
+
+    private boolean isConfigured() {
+        return !(store instanceof FencedStore fenced) || fenced.configured();
     }
 
     /// Returns the encrypted copy of the cluster's state and keys in the same repository.
@@ -707,9 +759,7 @@ public final class BackupRepository {
             SnapshotUploader.Context context)
             throws IOException, InterruptedException {
         Optional<FencingToken> token =
-                store instanceof FencedStore fenced
-                        ? Optional.of(fenced.token())
-                        : Optional.empty();
+                store instanceof FencedStore fenced ? fenced.backupToken() : Optional.empty();
         return new SnapshotUploader(store, layout, key, token).publish(file, draft, context);
     }
 }

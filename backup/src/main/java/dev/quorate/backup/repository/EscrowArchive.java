@@ -219,12 +219,15 @@ public final class EscrowArchive {
 
     /// Writes the files into a cluster's state. The cluster exists once the last step has run.
     ///
-    /// @param beforeRecord completes the state before other commands can see it
+    /// @param beforeRecord stores the spec, and completes the state before other commands can see
+    ///   it
     public void install(StoredClusterState state, StateStore.FileChange beforeRecord)
             throws IOException {
         for (var tree : TREES) {
-            var root = state.store().files(state.key(tree));
-            state.store().changeFiles(state.key(tree), () -> write(tree, root));
+            if (!tree.equals(SPEC)) {
+                var root = state.store().files(state.key(tree));
+                state.store().changeFiles(state.key(tree), () -> write(tree, root));
+            }
         }
         state.store()
                 .write(

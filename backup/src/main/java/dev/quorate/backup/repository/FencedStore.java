@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ClusterData;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -17,37 +18,63 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.state.StateStamp;
+import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// A store in which only the current manager deletes and overwrites. Any other manager keeps adding
-/// objects, unless its recipients were retired. The check usually costs one read of `claim.json`.
-///
-/// @param uid the UID of the cluster
-/// @param configured whether this is the store in the spec
-public record FencedStore(
-        BackupStore store,
-        StoredClusterState state,
-        String uid,
-        VerifyingKey key,
-        boolean configured)
-        implements BackupStore {
-    FencingToken token() throws IOException {
-        return state.claims().current().token();
+/// objects, unless its recipients were retired. Each change is also subject to the cluster's
+/// [SettingsGate]. The checks usually cost one read of `claim.json`.
+public final class FencedStore implements BackupStore {
+    private final BackupStore store;
+    private final StoredClusterState state;
+    private final String uid;
+    private final VerifyingKey key;
+    private final boolean configured;
+    private volatile Optional<Compared> lastCompared = Optional.empty();
+
+    /// A comparison holds until either side changes.
+    private record Compared(
+            Optional<FencingToken> stored, List<StateStamp> own, SettingsGate.Comparison result) {}
+
+    /// @param uid the UID of the cluster
+    /// @param configured whether this is the store in the spec
+    public FencedStore(
+            BackupStore store,
+            StoredClusterState state,
+            String uid,
+            VerifyingKey key,
+            boolean configured) {
+        this.store = store;
+        this.state = state;
+        this.uid = uid;
+        this.key = key;
+        this.configured = configured;
+    }
+
+    boolean configured() {
+        return configured;
+    }
+
+    Optional<FencingToken> backupToken() throws IOException {
+        return state.settings().backupToken();
     }
 
     /// Returns false if the store would refuse to overwrite an object.
     static boolean mayOverwrite(BackupStore store) throws IOException {
-        return !(store instanceof FencedStore fenced) || fenced.refusal().isEmpty();
+        return !(store instanceof FencedStore fenced)
+                || fenced.refusal(fenced.readClaim()).isEmpty();
     }
 
-    private Optional<OperatorException> refusal() throws IOException {
-        Optional<FencingToken> stored = readClaim();
+    private Optional<OperatorException> refusal(Optional<FencingToken> stored) throws IOException {
         Optional<ClaimConflict> conflict = conflict(stored);
         if (conflict.isPresent()) {
             return conflict.map(ClaimConflict::error);
@@ -65,10 +92,34 @@ public record FencedStore(
     }
 
     private Optional<FencingToken> readClaim() throws IOException {
-        return BackupRepository.open(store, state.name())
-                .claims(key, uid)
-                .read()
-                .map(StoreClaims.Stored::token);
+        return claims(key).read().map(StoreClaims.Stored::token);
+    }
+
+    private StoreClaims claims(VerifyingKey trusted) {
+        return BackupRepository.open(store, state.name()).claims(trusted, uid);
+    }
+
+    private SettingsGate.Comparison compareSettings(Optional<FencingToken> stored)
+            throws IOException {
+        // A new pod inherits its token here.
+        var _ = conflict(stored);
+        List<StateStamp> own = state.settings().stamp();
+        Optional<Compared> last =
+                lastCompared.filter(
+                        known -> known.stored().equals(stored) && known.own().equals(own));
+        if (last.isPresent()) {
+            return last.get().result();
+        }
+
+        SettingsGate.Comparison result =
+                state.settings().compare(claims(currentKey()).settings(), configured);
+        lastCompared = Optional.of(new Compared(stored, own, result));
+        return result;
+    }
+
+    /// The key may have been rotated since this store was opened.
+    private VerifyingKey currentKey() throws IOException {
+        return state.openPki().signer().verifyingKey();
     }
 
     private Optional<ClaimConflict> conflict(Optional<FencingToken> stored) throws IOException {
@@ -76,11 +127,9 @@ public record FencedStore(
     }
 
     private Optional<String> findUnknownSuccessor() throws IOException {
-        // The key may have been rotated since this store was opened.
-        VerifyingKey current = state.openPki().signer().verifyingKey();
         Optional<String> found =
                 new Successions(store, new RepositoryLayout(state.name()))
-                        .replacement(current)
+                        .replacement(currentKey())
                         .map(replacement -> replacement.record().text());
         if (configured) {
             state.claims().recordUnknownSuccessor(found);
@@ -111,21 +160,31 @@ public record FencedStore(
                                                         + " have them")));
     }
 
-    private void requireCurrentManager() throws IOException {
-        Optional<OperatorException> refusal = refusal();
+    private static void refuseIf(Optional<OperatorException> refusal) {
         if (refusal.isPresent()) {
             throw refusal.get();
         }
     }
 
-    private void requireCurrentRecipients() throws IOException {
-        Optional<ClaimConflict> conflict =
-                conflict(readClaim()).filter(ClaimConflict::stopsBackups);
+    private void requireCurrentRecipients(ObjectSource source, Optional<FencingToken> stored)
+            throws IOException {
+        List<String> kept = compareSettings(stored).keptRecipients();
+        Optional<ClaimConflict> conflict = conflict(stored).filter(ClaimConflict::stopsBackups);
         if (conflict.isPresent()) {
             throw conflict.get()
                     .error()
                     .withProblem(
                             "cannot back up with outdated recipients: " + conflict.get().problem());
+        }
+
+        if (source instanceof ClusterData data
+                && !kept.isEmpty()
+                && !Set.copyOf(kept).equals(Set.copyOf(data.recipients()))) {
+            throw ErrorCode.SETTINGS_UNCONFIRMED.error(
+                    "cannot upload data that is not encrypted for the repository's recipients, "
+                            + String.join(", ", kept),
+                    "The backups are unchanged.",
+                    Subcommand.BACKUP_NOW.on(state.name()).comment("uses these recipients"));
         }
     }
 
@@ -133,26 +192,44 @@ public record FencedStore(
     public PutResult put(ObjectKey object, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
         var layout = new RepositoryLayout(state.name());
+        Optional<FencingToken> stored = readClaim();
+        Optional<OperatorException> deposed = Optional.empty();
         if (condition == PutCondition.ALWAYS) {
-            Optional<OperatorException> refusal = refusal();
-            if (refusal.isEmpty()) {
-                return store.put(object, source, condition);
-            }
-            if (layout.speaksForManager(object) || store.find(object).isPresent()) {
-                throw refusal.get();
-            }
+            deposed = refusal(stored);
+        }
+        if (deposed.isPresent()
+                && (layout.speaksForManager(object) || store.find(object).isPresent())) {
+            throw deposed.get();
+        }
+
+        if (layout.hasSettings(object)) {
+            refuseIf(compareSettings(stored).settingsRefusal());
+        } else if (layout.speaksForManager(object)) {
+            refuseIf(compareSettings(stored).deletionRefusal());
         }
         // The results of verifications and drills have no data.
         if (!object.text().startsWith(layout.verifications())) {
-            requireCurrentRecipients();
+            requireCurrentRecipients(source, stored);
         }
-        return store.put(object, source, PutCondition.IF_ABSENT);
+
+        PutResult result =
+                store.put(object, source, deposed.isEmpty() ? condition : PutCondition.IF_ABSENT);
+        if (layout.hasSettings(object)) {
+            lastCompared = Optional.empty();
+        }
+        return result;
     }
 
     @Override
     public void delete(ObjectKey object) throws IOException {
-        requireCurrentManager();
+        refuseIf(deletionRefusal());
         store.delete(object);
+    }
+
+    Optional<OperatorException> deletionRefusal() throws IOException {
+        Optional<FencingToken> stored = readClaim();
+        Optional<OperatorException> deposed = refusal(stored);
+        return deposed.isPresent() ? deposed : compareSettings(stored).deletionRefusal();
     }
 
     @Override

@@ -20,6 +20,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ClusterData;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.PutResult;
@@ -128,7 +129,7 @@ public final class SnapshotUploader {
         context.before().pass();
         context.listener().started("checking and uploading", Files.size(file));
         var encoder = new SnapshotEncoder(file, draft, layout.cluster(), context.listener());
-        var stored = upload(data, encoder);
+        var stored = upload(data, new ClusterData(draft.recipients().texts(), encoder));
         var difference = difference(data, encoder, stored.bytes(), encrypted, context.listener());
         if (difference.isPresent()) {
             throw ErrorCode.UPLOAD_MISMATCH.error(
@@ -147,9 +148,9 @@ public final class SnapshotUploader {
         return manifest;
     }
 
-    private ContentDigest upload(ObjectKey data, SnapshotEncoder encoder)
+    private ContentDigest upload(ObjectKey data, ClusterData content)
             throws IOException, InterruptedException {
-        return switch (store.put(data, encoder, PutCondition.IF_ABSENT)) {
+        return switch (store.put(data, content, PutCondition.IF_ABSENT)) {
             case PutResult.Stored(var bytes, var sha256) -> new ContentDigest(sha256, bytes);
             case PutResult.AlreadyExists(var existing) -> throw alreadyExists(existing.key());
         };

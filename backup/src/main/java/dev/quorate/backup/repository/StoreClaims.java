@@ -1,7 +1,9 @@
 package dev.quorate.backup.repository;
 
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.ClusterManifest;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
@@ -14,11 +16,14 @@ import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.fence.FencingToken;
-import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.state.directory.SettingsGate;
+import dev.quorate.manager.state.directory.SignedSettings;
+import dev.quorate.manager.state.directory.SignedSettings.Version;
 
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -77,6 +82,72 @@ public record StoreClaims(
                 .max(Comparator.comparing(Stored::token, FencingToken.ORDER));
     }
 
+    /// Reads the newest signed settings. Those of a predecessor count until this cluster has its
+    /// own.
+    public SignedSettings settings() throws IOException {
+        var versions = new ArrayList<Version>();
+        boolean claimUnreadable = false;
+        try {
+            Stored claim = SignedJson.readTrusted(store, key(), trusted).as(Stored.class);
+            Optional<Version> version =
+                    version(claim.uid(), Optional.of(claim.token()), claim.spec());
+            version.ifPresent(versions::add);
+            claimUnreadable = version.isEmpty();
+        } catch (NoSuchFileException _) {
+            // A copy of a repository has only cluster.json.
+        } catch (DocumentException | UnreadableException _) {
+            claimUnreadable = true;
+        }
+        repository
+                .clusterManifest(trusted)
+                .flatMap(manifest -> version(manifest.uid(), manifest.token(), manifest.spec()))
+                .ifPresent(versions::add);
+
+        Optional<Version> newest = versions.stream().reduce(this::later);
+        if (newest.isPresent()) {
+            return new SignedSettings(newest, claimUnreadable, List.of());
+        }
+        return withoutDocuments();
+    }
+
+    private static Optional<Version> version(
+            String owner, Optional<FencingToken> token, String yaml) {
+        if (!token.stream().allMatch(StoreClaims::plausible)) {
+            return Optional.empty();
+        }
+        return SpecReader.readPublished(yaml).map(spec -> new Version(owner, token, spec));
+    }
+
+    private Version later(Version claim, Version manifest) {
+        if (!claim.uid().equals(manifest.uid())) {
+            // A backup writes cluster.json first.
+            return claim.uid().equals(uid) ? claim : manifest;
+        }
+        boolean manifestIsLater =
+                manifest.token()
+                        .filter(token ->
+                                FencingToken.ORDER.compare(token, claim.token().orElseThrow()) > 0)
+                        .isPresent();
+        return manifestIsLater ? manifest : claim;
+    }
+
+    /// A backup with a token shows that the repository has had settings.
+    private SignedSettings withoutDocuments() throws IOException {
+        Catalog catalog = repository.trusting(trusted).catalog();
+        boolean hadSettings =
+                catalog.unread().any()
+                        || catalog.backups().stream()
+                                .anyMatch(backup ->
+                                        backup.signatureStatus().isSignedBy(trusted)
+                                                && backup.manifest().token().isPresent());
+        List<String> recipients =
+                catalog.latest(trusted)
+                        .flatMap(backup -> backup.manifest().encryption())
+                        .map(Manifest.Encryption::recipients)
+                        .orElse(List.of());
+        return new SignedSettings(Optional.empty(), hadSettings, recipients);
+    }
+
     /// Returns the newest spec, or empty if a backup has later settings.
     Optional<String> currentSpec(ClusterManifest manifest) throws IOException {
         Optional<Stored> stored = newestSpec(Optional.of(manifest));
@@ -113,15 +184,14 @@ public record StoreClaims(
 
     /// Writes `claim.json` unless it is current.
     ///
-    /// @param token read before the spec, so that the spec is never older
     /// @throws OperatorException if the store is a [FencedStore] that does not admit this manager
-    public void publish(FencingToken token, ClusterSpec spec, SigningKey signer)
+    public void publish(SettingsGate.Released settings, SigningKey signer)
             throws IOException, InterruptedException {
-        if (read().map(Stored::token).equals(Optional.of(token))) {
+        if (read().map(Stored::token).equals(Optional.of(settings.token()))) {
             return;
         }
-        // The arguments of a hook may be secret, and this is not encrypted.
-        var stored = new Stored(uid, token, SpecWriter.yaml(spec.withEndpointsHook(List.of())));
+
+        var stored = new Stored(uid, settings.token(), settings.publicYaml());
         store.put(key(), ObjectSource.of(SignedJson.write(stored, signer)), PutCondition.ALWAYS);
     }
 }

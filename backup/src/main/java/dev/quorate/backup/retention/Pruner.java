@@ -138,6 +138,7 @@ public final class Pruner {
     /// @throws OperatorException [Failure#REFUSED] if the plan would break the recovery window,
     ///   which indicates a bug in a retention rule
     public PrunePlan plan() throws IOException {
+        backups.requireDeletable();
         return plan(Instant.MAX);
     }
 

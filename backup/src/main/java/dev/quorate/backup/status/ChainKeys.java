@@ -47,9 +47,7 @@ public final class ChainKeys {
     /// signing key, which is all the state that a new pod has. Ed25519 signatures are
     /// deterministic.
     public static ChainKeys of(Cluster cluster) throws IOException {
-        var keys =
-                new ChainKeys(
-                        cluster.state(), new AgeRecipients(cluster.spec().backup().recipients()));
+        var keys = new ChainKeys(cluster.state(), new AgeRecipients(cluster.recipients()));
         SigningKey signer = cluster.pki().signer();
         keys.rotatedSigner =
                 Optional.of(signer.verifyingKey()).filter(VerifyingKey::restrictsPredecessors);
@@ -79,6 +77,10 @@ public final class ChainKeys {
                 return ChainKey.NONE;
             }
         };
+    }
+
+    public List<String> recipients() {
+        return recipients.texts();
     }
 
     /// Returns the key that a lineage's segments most likely have, without storing one.

@@ -40,6 +40,8 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
+import dev.quorate.manager.state.directory.SignedSettings;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -100,7 +102,7 @@ final class CompleteRepository {
                 ClusterPki.create(state.pki(), CLUSTER, validity, Instant.now())
                         .signer()
                         .replacing(List.of(predecessor), DigestSet.EMPTY);
-        state.write(spec);
+        state.settings().store(spec, SettingsConfirmation.NONE);
         state.write(
                 new ClusterRecord(
                         ClusterRecord.FORMAT,
@@ -238,7 +240,7 @@ final class CompleteRepository {
         assertThat(repository.escrow().update(state, spec, true, NOON)).isEmpty();
         repository
                 .claims(key.verifyingKey(), "uid-1")
-                .publish(state.claims().current().token(), spec, key);
+                .publish(state.settings().release(SignedSettings.NONE, true).orElseThrow(), key);
         var files = repository.controlPlaneFiles();
         var savedAt = objects.containsKey("controlPlaneFiles") ? Instant.now() : NOON;
         files.save(

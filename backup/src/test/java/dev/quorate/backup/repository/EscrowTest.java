@@ -14,6 +14,7 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.AfterEach;
@@ -71,7 +72,7 @@ class EscrowTest {
         stateRoot = ManagerState.open(root.resolve("home")).newCluster("prod");
         var validity = new ClusterPki.Validity(Duration.ofDays(9), Duration.ofDays(9));
         key = ClusterPki.create(stateRoot.pki(), "prod", validity, Instant.now()).signer();
-        stateRoot.write(spec);
+        stateRoot.settings().store(spec, SettingsConfirmation.NONE);
         stateRoot.write(record(Instant.EPOCH));
     }
 
@@ -146,7 +147,7 @@ class EscrowTest {
         var next = ManagerState.open(root.resolve("next"));
         assertThat(next.managerUid(found)).isEqualTo(known).isNotEqualTo(next.managerUid());
         assertThat(found.claims().current()).isEqualTo(stateRoot.claims().current());
-        found.write(spec.requireManaged().withMembers(3));
+        found.settings().store(spec.requireManaged().withMembers(3), SettingsConfirmation.NONE);
         assertThat(update(found)).isEmpty();
         assertThat(open().signed().archive().text("manager.json")).contains(known);
     }
@@ -276,7 +277,9 @@ class EscrowTest {
     private StoredClusterState recover() throws IOException {
         var state = ManagerState.open(root.resolve("next")).newCluster("prod");
         var opened = open();
-        opened.signed().archive().install(state, () -> {});
+        opened.signed()
+                .archive()
+                .install(state, () -> state.settings().store(spec, SettingsConfirmation.NONE));
         opened.recordIn(state);
         return state;
     }

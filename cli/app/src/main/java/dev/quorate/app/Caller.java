@@ -1,12 +1,23 @@
 package dev.quorate.app;
 
 import dev.quorate.manager.state.LockManager.Holder;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import java.util.Map;
 
 /// The user on whose behalf a service acts. The journal and locks record the name.
-public record Caller(String user) {
+///
+/// @param confirmation the weakenings of a spec that the user has confirmed
+public record Caller(String user, SettingsConfirmation confirmation) {
+    public Caller(String user) {
+        this(user, SettingsConfirmation.NONE);
+    }
+
+    public Caller confirming(SettingsConfirmation confirmed) {
+        return new Caller(user, confirmed);
+    }
+
     /// Returns the user who started this process, or who ran `sudo` to start it. With shared state,
     /// the name is `user@machine`.
     public static Caller of(Map<String, String> variables) {

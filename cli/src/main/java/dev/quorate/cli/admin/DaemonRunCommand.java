@@ -3,6 +3,7 @@ package dev.quorate.cli.admin;
 import dev.quorate.MonotonicClock;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Errors;
+import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ServerOptions;
@@ -105,7 +106,15 @@ public final class DaemonRunCommand extends BaseCommand {
         var progress = DaemonLog.progress();
         if (signingKey != null) {
             for (var cluster :
-                    services().adoption().register(specs, signingKey, false, caller(), progress)) {
+                    services()
+                            .adoption()
+                            .register(
+                                    specs,
+                                    signingKey,
+                                    AdoptionService.Purpose.MANAGE,
+                                    false,
+                                    caller(),
+                                    progress)) {
                 progress.note(
                         "registered cluster \"%s\" with backups in %s and the signing key %s"
                                 .formatted(cluster.name(), cluster.store(), cluster.signer()));

@@ -19,6 +19,7 @@ import dev.quorate.cli.output.Format;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,14 @@ record AdoptionFlow(
 
     /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
     ///
-    /// @param ask whether to ask for confirmation
-    int adopt(ClusterSpec spec, Map<Path, String> secrets, AdoptionService.Trust trust, boolean ask)
+    /// @param confirm the value of `--confirm`, or null
+    /// @param otherwise confirms an adoption that weakens nothing
+    int adopt(
+            ClusterSpec spec,
+            Map<Path, String> secrets,
+            AdoptionService.Trust trust,
+            @Nullable String confirm,
+            Terminal.Prompt otherwise)
             throws IOException, InterruptedException {
         var plan = service().plan(spec, secrets, trust, terminal);
         var found = plan.summary();
@@ -57,6 +64,7 @@ record AdoptionFlow(
                 .forEach(warning ->
                         Text.wrapped("warning: " + warning, "         ").forEach(terminal::note));
         if (change.dryRun) {
+            terminal.warnOfWeakening(spec.name(), plan.weakenings());
             service().previewStores(Optional.empty(), plan.spec(), terminal);
             terminal.print(
                     found,
@@ -67,12 +75,11 @@ record AdoptionFlow(
                                             .formatted(spec.name())));
             return ExitCode.DONE;
         }
-        if (ask) {
-            terminal.confirm(
-                    change,
-                    "Adopt the cluster as \"%s\" and take a first backup".formatted(spec.name()));
-        }
-        var adopted = service().apply(plan, caller, terminal);
+
+        SettingsConfirmation confirmed =
+                terminal.confirmSettings(
+                        change, confirm, spec.name(), plan.weakenings(), otherwise);
+        var adopted = service().apply(plan, caller.confirming(confirmed), terminal);
         terminal.print(adopted, format, this::print);
         String purpose = "starts scheduled snapshots and continuous archiving";
         Remedy next =
@@ -130,10 +137,12 @@ record AdoptionFlow(
                                 : service().planChange(cluster, file, terminal))
                         .withEscrow(escrow);
         var changes = SpecDiff.between(cluster.spec(), desired);
-        var unchanged = changes.isEmpty();
+        List<SpecDiff.Change> weakenings = cluster.state().settings().weakenings(desired);
+        boolean unchanged = changes.isEmpty() && weakenings.isEmpty();
         PlanView.printChanges(terminal, cluster, cluster.spec(), desired);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
+            terminal.warnOfWeakening(cluster.name(), weakenings);
             service().previewStores(Optional.of(cluster.spec()), desired, terminal);
             terminal.print(
                     new Outcome(cluster.name(), false, changes),
@@ -145,9 +154,21 @@ record AdoptionFlow(
                                             : "Would update the %s. Nothing was changed."
                                                     .formatted(subject)));
         } else {
-            terminal.confirmSpec(change, confirm, cluster.name(), changes);
+            SettingsConfirmation confirmed =
+                    terminal.confirmSettings(
+                            change,
+                            confirm,
+                            cluster.name(),
+                            weakenings,
+                            () -> terminal.confirm(change, "Apply"));
             terminal.print(
-                    service().change(cluster, desired, change.lockTimeout(), caller, terminal),
+                    service()
+                            .change(
+                                    cluster,
+                                    desired,
+                                    change.lockTimeout(),
+                                    caller.confirming(confirmed),
+                                    terminal),
                     format,
                     _ -> terminal.data("Updated the " + subject));
         }

@@ -51,9 +51,9 @@ import java.util.stream.Stream;
             "The name has up to 57 lowercase letters, digits and hyphens.",
             "If the store has backups from a manager that was lost, --trust with their fingerprint"
                     + " continues them under a new signing key.",
-            "With -f and --signing-key, the command only registers the cluster, as `daemon run"
-                + " --spec` does. Use it to restore the backups of a pod from another machine, even"
-                + " while etcd is down.",
+            "With -f and --signing-key, the command registers the cluster of `daemon run --spec` on"
+                    + " another machine, only to restore it, even while etcd is down. That machine"
+                    + " prunes nothing and changes no settings.",
             "If the command is interrupted, run it again. For an adopted cluster, --ssh adds hosts"
                     + " and copies renewed certificates."
         },
@@ -82,6 +82,12 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             paramLabel = "FILE",
             description = "With -f, the key that signs the cluster's backups.")
     private @Nullable Path signingKey;
+
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description = "Cluster name, to confirm settings that weaken protection.")
+    private @Nullable String confirm;
 
     @Mixin private ConnectionOptions connection;
     @Mixin private StoreOptions store;
@@ -139,12 +145,6 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         return new AdoptionFlow(services(), terminal(), change, output.format, caller());
     }
 
-    /// Registering must not replace the escrow of the daemon that has the same key.
-    @Override
-    protected boolean changesState() {
-        return file == null && super.changesState();
-    }
-
     private int register(Path specFile, Path key) throws IOException, InterruptedException {
         var allowed = "--(file|signing-key|dry-run|yes|no-input|output|verbose)";
         if (option.name() != null || !hasOnlyOptions(allowed)) {
@@ -154,7 +154,13 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         var registered =
                 services()
                         .adoption()
-                        .register(List.of(specFile), key, change.dryRun, caller(), terminal)
+                        .register(
+                                List.of(specFile),
+                                key,
+                                AdoptionService.Purpose.RESTORE,
+                                change.dryRun,
+                                caller(),
+                                terminal)
                         .getFirst();
         var result =
                 change.dryRun
@@ -224,7 +230,10 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                             repair ? AdoptedSpec.withRepair(wanted, true) : wanted,
                             secrets,
                             new AdoptionService.Trust(trust.fingerprints(), leakedSince),
-                            true);
+                            confirm,
+                            prompt(
+                                    "Adopt the cluster as \"%s\" and take a first backup"
+                                            .formatted(name)));
         } catch (OperatorException refused) {
             var takeover =
                     Remedy.repeat()

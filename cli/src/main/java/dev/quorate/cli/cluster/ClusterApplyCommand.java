@@ -5,6 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.certs.CertificateService;
+import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.ClusterService;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.cli.command.ChangeCommand;
@@ -16,6 +17,8 @@ import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 
@@ -75,15 +78,13 @@ public final class ClusterApplyCommand extends ChangeCommand {
             var plan = service.planApply(cluster, file, escrowKeys, terminal());
             if (change.dryRun) {
                 services().changes().tryNewStores(plan, /* dryRun= */ true, terminal());
+                terminal()
+                        .warnOfWeakening(
+                                cluster.name(),
+                                cluster.state().settings().weakenings(plan.desired()));
             }
             try {
-                execute(
-                        override.applyTo(plan),
-                        () ->
-                                terminal()
-                                        .confirmSpec(
-                                                change, confirm, cluster.name(), plan.changes()),
-                        subject(cluster) + " reconciled");
+                execute(override.applyTo(plan), prompt("Apply"), subject(cluster) + " reconciled");
             } catch (OperatorException failed) {
                 // Old members are stopped first, even if the cluster cannot be repaired.
                 if (failed.failure() != Failure.INTERRUPTED
@@ -103,6 +104,18 @@ public final class ClusterApplyCommand extends ChangeCommand {
                     ? ExitCode.DONE
                     : ExitCode.WARNINGS;
         }
+    }
+
+    /// Also asks about the weakenings that the stored spec has without confirmation.
+    @Override
+    protected SettingsConfirmation confirm(ChangePlan plan, Terminal.Prompt prompt)
+            throws IOException {
+        Cluster cluster = plan.cluster();
+        List<SpecDiff.Change> weakenings = cluster.state().settings().weakenings(plan.desired());
+        if (plan.isNoOp() && weakenings.isEmpty()) {
+            return SettingsConfirmation.NONE;
+        }
+        return terminal().confirmSettings(change, confirm, cluster.name(), weakenings, prompt);
     }
 
     /// Saves the writes of members that have outlived a restore, and returns whether nothing is

@@ -9,6 +9,7 @@ import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.PlanView;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
 import dev.quorate.cli.option.EtcdVersionOption;
@@ -60,6 +61,14 @@ public final class ClusterCreateCommand extends ChangeCommand {
             description = "etcd version for --local (default: the newest 3.6).")
     private @Nullable String version;
 
+    @Option(
+            names = "--confirm",
+            paramLabel = "NAME",
+            description =
+                    "Cluster name, to confirm a spec that weakens the protection of an adopted"
+                            + " cluster.")
+    private @Nullable String confirm;
+
     @Mixin private EscrowOption escrow;
 
     static final class Source {
@@ -84,7 +93,12 @@ public final class ClusterCreateCommand extends ChangeCommand {
         var external = request.file().filter(read -> !read.can(Capability.PROVISION));
         if (external.isPresent()) {
             return new AdoptionFlow(services(), terminal, change, output.format, caller())
-                    .adopt(external.get(), Map.of(), AdoptionService.Trust.NONE, false);
+                    .adopt(
+                            external.get(),
+                            Map.of(),
+                            AdoptionService.Trust.NONE,
+                            confirm,
+                            Terminal.Prompt.NONE);
         }
         var name = request.name();
         var plan = creator.plan(request, change.lockTimeout(), terminal);

@@ -14,6 +14,7 @@ import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 
@@ -64,20 +65,27 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
             TakeoverPlan plan = service.plan(cluster, request, terminal);
             printPlan(terminal, plan);
             if (change.dryRun) {
+                terminal.warnOfWeakening(cluster.name(), plan.weakenings());
                 terminal.print(
                         new Result(true, plan, List.of()),
                         output.format,
                         _ -> terminal.data("Nothing was changed."));
                 return ExitCode.DONE;
             }
-            terminal.confirmByName(change, confirm, cluster.name(), consequence(plan));
+            SettingsConfirmation confirmed =
+                    terminal.confirmWeakening(
+                            cluster.name(),
+                            plan.weakenings(),
+                            () ->
+                                    terminal.confirmByName(
+                                            change, confirm, cluster.name(), consequence(plan)));
             List<String> warnings =
                     service.apply(
                             cluster,
                             plan,
                             terminal.arguments(),
                             change.timeouts(),
-                            caller(),
+                            caller().confirming(confirmed),
                             terminal);
             warnings.forEach(warning -> terminal.warning(Text.printable(warning)));
             terminal.print(

@@ -1,6 +1,7 @@
 package dev.quorate.cli.cluster;
 
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ public final class LeaderMoveCommand extends ChangeCommand {
             awaitReady(cluster);
             return execute(
                     services().clusterChanges().planLeaderMove(cluster, member),
-                    Confirmation.NONE,
+                    Terminal.Prompt.NONE,
                     subject(cluster));
         }
     }

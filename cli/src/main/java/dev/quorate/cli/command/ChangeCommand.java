@@ -11,6 +11,8 @@ import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.preview.PlanPreview;
+import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 
@@ -22,14 +24,6 @@ import java.nio.file.Path;
 /// The base class of commands that show a plan, ask for confirmation and then change a cluster.
 public abstract class ChangeCommand extends BaseCommand {
 
-    /// Asks the user to confirm a change, and throws if the user does not.
-    protected interface Confirmation {
-        /// Accepts the change without asking.
-        Confirmation NONE = () -> {};
-
-        void ask() throws IOException;
-    }
-
     @Mixin protected ChangeOptions change;
     @Mixin protected OutputOptions output;
 
@@ -39,7 +33,7 @@ public abstract class ChangeCommand extends BaseCommand {
     }
 
     /// Returns a yes-or-no prompt.
-    protected final Confirmation prompt(String question) {
+    protected final Terminal.Prompt prompt(String question) {
         return () -> terminal().confirm(change, question);
     }
 
@@ -51,7 +45,7 @@ public abstract class ChangeCommand extends BaseCommand {
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
     ///
     /// @param outcome the start of the result line, such as `Member prod-2 replaced`
-    protected final int execute(ChangePlan plan, Confirmation confirmation, String outcome)
+    protected final int execute(ChangePlan plan, Terminal.Prompt confirmation, String outcome)
             throws IOException, InterruptedException {
         var terminal = terminal();
         var check = services().serverCheck(new Servers(plan.desired(), specFile()));
@@ -70,13 +64,27 @@ public abstract class ChangeCommand extends BaseCommand {
             return ExitCode.DONE;
         }
         PlanView.print(terminal, plan);
-        if (!plan.isNoOp()) {
-            confirmation.ask();
-        }
+        SettingsConfirmation confirmed = confirm(plan, confirmation);
         ChangeResult result =
-                services().changes().apply(plan, change.timeouts(), caller(), terminal);
+                services()
+                        .changes()
+                        .apply(plan, change.timeouts(), caller().confirming(confirmed), terminal);
         print(result, outcome);
         return result.verified() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    /// Confirms a plan. A smaller cluster is the only weakening here, and the command itself asks
+    /// for it.
+    protected SettingsConfirmation confirm(ChangePlan plan, Terminal.Prompt prompt)
+            throws IOException {
+        if (plan.isNoOp()) {
+            return SettingsConfirmation.NONE;
+        }
+        return terminal()
+                .confirmWeakening(
+                        plan.cluster().name(),
+                        SpecDiff.weakenings(plan.current(), plan.desired()),
+                        prompt);
     }
 
     /// Fails a dry run whose steps end in a refusal, as the real run would fail.

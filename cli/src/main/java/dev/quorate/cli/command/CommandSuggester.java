@@ -140,7 +140,7 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     private boolean encrypted(String name) {
         var services = environment.services();
         try (var cluster = services.clusters().open(name)) {
-            return !cluster.spec().backup().recipients().isEmpty();
+            return !cluster.recipients().isEmpty();
         } catch (OperatorException | IOException _) {
             // The suggested command asks for an identity if it needs one.
             return false;

@@ -19,6 +19,8 @@ import dev.quorate.cli.output.ShutdownHook;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
+import dev.quorate.manager.state.directory.UnconfirmedSettings;
 
 import org.jspecify.annotations.Nullable;
 
@@ -240,6 +242,14 @@ public final class Terminal implements ProgressListener {
     public void confirmByName(
             ConfirmOptions options, @Nullable String given, String name, String consequence)
             throws IOException {
+        if (given == null) {
+            note(consequence);
+        }
+        requireName(options, given, name);
+    }
+
+    private void requireName(ConfirmOptions options, @Nullable String given, String name)
+            throws IOException {
         if (name.equals(given)) {
             return;
         }
@@ -247,7 +257,6 @@ public final class Terminal implements ProgressListener {
             throw unconfirmed(
                     "--confirm '%s' does not match the cluster name '%s'".formatted(given, name));
         }
-        note(consequence);
         if (options.noInput || !environment.terminal()) {
             throw unconfirmed(
                     "confirmation by name required, but the session is not interactive; run the"
@@ -260,29 +269,44 @@ public final class Terminal implements ProgressListener {
         }
     }
 
-    /// Confirms a changed spec, by the cluster's name if a change weakens protection.
+    /// Asks the user to confirm a change, and throws if the user does not.
+    public interface Prompt {
+        /// Accepts the change without asking.
+        Prompt NONE = () -> {};
+
+        void ask() throws IOException;
+    }
+
+    /// Confirms a command that stores a spec. A weakening needs the cluster's name.
     ///
     /// @param given the value of `--confirm`, or null
-    public void confirmSpec(
+    /// @param otherwise confirms a spec that weakens nothing
+    public SettingsConfirmation confirmSettings(
             ConfirmOptions options,
             @Nullable String given,
             String name,
-            List<SpecDiff.Change> changes)
+            List<SpecDiff.Change> weakenings,
+            Prompt otherwise)
             throws IOException {
-        var weakened =
-                changes.stream()
-                        .filter(SpecDiff.Change::weakens)
-                        .map(SpecDiff.Change::field)
-                        .toList();
-        if (weakened.isEmpty() && given == null) {
-            confirm(options, "Apply");
-        } else {
-            confirmByName(
-                    options,
-                    given,
-                    name,
-                    "warning: this weakens the protection of cluster \"%s\": %s"
-                            .formatted(name, String.join(", ", weakened)));
+        if (weakenings.isEmpty() && given == null) {
+            otherwise.ask();
+            return SettingsConfirmation.NONE;
+        }
+        return confirmWeakening(name, weakenings, () -> requireName(options, given, name));
+    }
+
+    /// Announces what a spec weakens, before a prompt that the command has anyway.
+    public SettingsConfirmation confirmWeakening(
+            String name, List<SpecDiff.Change> weakenings, Prompt prompt) throws IOException {
+        warnOfWeakening(name, weakenings);
+        prompt.ask();
+        return SettingsConfirmation.of(weakenings);
+    }
+
+    /// Announces what a spec weakens, if anything.
+    public void warnOfWeakening(String name, List<SpecDiff.Change> weakenings) {
+        if (!weakenings.isEmpty()) {
+            warning(Text.printable(UnconfirmedSettings.warning(name, weakenings)));
         }
     }
 

@@ -22,6 +22,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
@@ -116,10 +118,10 @@ public final class DemoCommand extends BaseCommand {
             Map<String, Long> acknowledged;
             try (var cluster = shell.services().clusters().open("demo")) {
                 if (address.isPresent()) {
-                    shell.services()
-                            .clusters()
-                            .registry()
-                            .change(cluster, cluster.spec().withStore(address.get()));
+                    // The cluster has no backups yet that would stay behind.
+                    cluster.write(
+                            cluster.spec().withStore(address.get()),
+                            new SettingsConfirmation(Set.of("backup.store", "backup.s3.endpoint")));
                 }
                 if (ui) {
                     showDashboard(shell, cluster);

@@ -4,6 +4,7 @@ import dev.quorate.SafetyCheck;
 import dev.quorate.app.cluster.ChangePlan;
 import dev.quorate.app.cluster.MemberService;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.manager.spec.Capability;
@@ -43,7 +44,7 @@ abstract class MemberProcessCommand extends ChangeCommand {
             MemberService.ProcessAction action,
             Optional<String> overrideReason,
             UnaryOperator<ChangePlan> adjust,
-            Confirmation confirmation)
+            Terminal.Prompt confirmation)
             throws IOException, InterruptedException {
         try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);

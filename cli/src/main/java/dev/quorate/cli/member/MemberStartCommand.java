@@ -1,6 +1,7 @@
 package dev.quorate.cli.member;
 
 import dev.quorate.app.cluster.MemberService;
+import dev.quorate.cli.command.Terminal;
 
 import picocli.CommandLine.Command;
 
@@ -24,6 +25,6 @@ public final class MemberStartCommand extends MemberProcessCommand {
                 MemberService.ProcessAction.START,
                 Optional.empty(),
                 UnaryOperator.identity(),
-                Confirmation.NONE);
+                Terminal.Prompt.NONE);
     }
 }

@@ -8,6 +8,7 @@ import dev.quorate.app.recovery.TakeoverPlan;
 import dev.quorate.cli.cluster.ClusterStatusCommand;
 import dev.quorate.cli.cluster.ClusterTakeOverCommand;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.LeakOption;
@@ -17,6 +18,7 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 
 /// Implements `quorate dr recover-manager`.
@@ -57,7 +60,8 @@ public final class DrRecoverManagerCommand extends BaseCommand {
     @Option(
             names = "--confirm",
             paramLabel = "NAME",
-            description = "Cluster name, to confirm --override.")
+            description =
+                    "Cluster name, to confirm --override, or settings that weaken protection.")
     private @Nullable String confirm;
 
     @Mixin private StoreOptions store;
@@ -97,11 +101,13 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         plan.clusters()
                 .forEach(candidate ->
                         ClusterTakeOverCommand.printPlan(terminal, candidate.takeover()));
-        if (!change.dryRun) {
-            confirm(plan);
+        var confirmed = new LinkedHashMap<ManagerRecovery.Candidate, SettingsConfirmation>();
+        for (var candidate : plan.clusters()) {
+            confirmed.put(candidate, confirm(candidate.takeover()));
         }
         var recovered = new ArrayList<ManagerRecovery.Recovered>();
-        for (var candidate : plan.clusters()) {
+        for (var each : confirmed.entrySet()) {
+            ManagerRecovery.Candidate candidate = each.getKey();
             recovered.add(
                     change.dryRun
                             ? service.dryRun(candidate)
@@ -109,7 +115,7 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                                     candidate,
                                     terminal.arguments(),
                                     change.timeouts(),
-                                    caller(),
+                                    caller().confirming(each.getValue()),
                                     terminal));
         }
         terminal.print(
@@ -120,24 +126,28 @@ public final class DrRecoverManagerCommand extends BaseCommand {
         return failed ? ExitCode.WARNINGS : ExitCode.DONE;
     }
 
-    private void confirm(ManagerRecovery.Plan plan) throws IOException {
-        for (ManagerRecovery.Candidate candidate : plan.clusters()) {
-            TakeoverPlan takeover = candidate.takeover();
-            if (takeover.abandoned().isPresent() || confirm != null) {
-                terminal()
-                        .confirmByName(
-                                change,
-                                confirm,
-                                takeover.cluster(),
-                                ClusterTakeOverCommand.consequence(takeover));
-            } else {
-                terminal()
-                        .confirm(
-                                change,
-                                "Take over cluster \"%s\" from any other manager"
-                                        .formatted(takeover.cluster()));
-            }
+    private SettingsConfirmation confirm(TakeoverPlan takeover) throws IOException {
+        Terminal terminal = terminal();
+        String cluster = takeover.cluster();
+        if (change.dryRun) {
+            terminal.warnOfWeakening(cluster, takeover.weakenings());
+            return SettingsConfirmation.NONE;
         }
+
+        if (takeover.abandoned().isPresent()) {
+            String consequence = ClusterTakeOverCommand.consequence(takeover);
+            return terminal.confirmWeakening(
+                    cluster,
+                    takeover.weakenings(),
+                    () -> terminal.confirmByName(change, confirm, cluster, consequence));
+        }
+        String question = "Take over cluster \"%s\" from any other manager".formatted(cluster);
+        return terminal.confirmSettings(
+                change,
+                confirm,
+                cluster,
+                takeover.weakenings(),
+                () -> terminal.confirm(change, question));
     }
 
     /// The service updates the escrow itself, before it reads the status.

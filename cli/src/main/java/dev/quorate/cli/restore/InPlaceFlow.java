@@ -14,6 +14,7 @@ import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.rescue.Verdict;
 
 import org.jspecify.annotations.Nullable;
@@ -34,8 +35,8 @@ final class InPlaceFlow extends InPlaceOptions {
             names = "--confirm",
             paramLabel = "NAME",
             description =
-                    "Confirm replacing the cluster's data by repeating its name; --yes is not"
-                            + " enough.")
+                    "Cluster name, to confirm replacing its data or weakening its protection; --yes"
+                            + " is not enough.")
     private @Nullable String confirm;
 
     @Mixin ChangeOptions change;
@@ -45,27 +46,34 @@ final class InPlaceFlow extends InPlaceOptions {
         return change.timeouts();
     }
 
+    @Nullable String confirm() {
+        return confirm;
+    }
+
     /// Shows a plan and, unless this is a dry run, confirms and applies it.
     ///
     /// @param recovery whether the cluster had lost quorum, so that an undo is no way back
     int execute(InPlaceRun run, InPlacePlan plan, boolean recovery, Terminal terminal)
             throws IOException, InterruptedException {
         if (change.dryRun) {
+            terminal.warnOfWeakening(plan.cluster(), run.weakenings(plan));
             printDryRun(run, plan, output.format, terminal, terminal::note);
             return ExitCode.DONE;
         }
         lines(plan).forEach(terminal::note);
         run.requireConsent();
-        terminal.confirmByName(
-                change,
-                confirm,
-                plan.cluster(),
+        String consequence =
                 (plan.resumed() && plan.discards().isEmpty()
                                 ? "This finishes the restore of cluster \"%s\"."
                                 : "This stops cluster \"%s\" and replaces its data. The current"
                                         + " data is quarantined, not deleted.")
-                        .formatted(plan.cluster()));
-        var result = run.apply(plan);
+                        .formatted(plan.cluster());
+        SettingsConfirmation confirmed =
+                terminal.confirmWeakening(
+                        plan.cluster(),
+                        run.weakenings(plan),
+                        () -> terminal.confirmByName(change, confirm, plan.cluster(), consequence));
+        var result = run.apply(plan, confirmed);
         terminal.print(result, output.format, _ -> print(result, recovery, terminal));
         return ExitCode.DONE;
     }

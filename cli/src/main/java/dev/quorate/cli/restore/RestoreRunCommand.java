@@ -12,7 +12,9 @@ import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.RestorePlan;
 
 import picocli.CommandLine.Command;
@@ -20,6 +22,7 @@ import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /// Implements `quorate restore run`.
@@ -72,16 +75,36 @@ public final class RestoreRunCommand extends TargetCommand {
             if (!change.dryRun || !output.format.document()) {
                 RestoreView.plan(preview).forEach(terminal::note);
             }
+            List<SpecDiff.Change> weakenings = service.weakenings(plan);
             if (change.dryRun) {
+                preview.inputs()
+                        .spec()
+                        .ifPresent(
+                                restored -> terminal.warnOfWeakening(restored.name(), weakenings));
                 terminal.print(preview, output.format, _ -> terminal.data("Nothing was changed."));
                 return ExitCode.DONE;
             }
+            SettingsConfirmation confirmed = SettingsConfirmation.NONE;
             if (request.destination() instanceof RestoreRequest.NewCluster cluster) {
-                terminal.confirm(
-                        change, "Restore into new cluster \"%s\"".formatted(cluster.name()));
+                confirmed =
+                        terminal.confirmSettings(
+                                change,
+                                flow.confirm(),
+                                cluster.name(),
+                                weakenings,
+                                () ->
+                                        terminal.confirm(
+                                                change,
+                                                "Restore into new cluster \"%s\""
+                                                        .formatted(cluster.name())));
             }
             var result =
-                    service.apply(plan, terminal.arguments(), change.timeout, caller(), terminal);
+                    service.apply(
+                            plan,
+                            terminal.arguments(),
+                            change.timeout,
+                            caller().confirming(confirmed),
+                            terminal);
             RestorePlan restored = preview.inputs().plan();
             boolean continuesRepository =
                     result.cluster().equals(Optional.of(restored.base().cluster()));

@@ -33,7 +33,7 @@ abstract class TargetCommand extends BaseCommand {
                     "--ca",
                     "--inspect");
     static final List<String> ONLY_IN_PLACE =
-            List.of("--files-at", "--accept-file", "--confirm", "--override", "--reason");
+            List.of("--files-at", "--accept-file", "--override", "--reason");
 
     @Mixin RestoreOptions restore;
 

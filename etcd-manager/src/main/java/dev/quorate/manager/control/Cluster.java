@@ -45,6 +45,7 @@ import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
@@ -206,6 +207,7 @@ public final class Cluster implements AutoCloseable {
             String user,
             Duration timeout,
             boolean overridesPreflight) {
+
         public Request(Intent intent, String command, String user, Duration timeout) {
             this(intent, command, user, timeout, false);
         }
@@ -379,10 +381,22 @@ public final class Cluster implements AutoCloseable {
         return context.memberVersions();
     }
 
-    /// Replaces the spec. The next operation reconciles the cluster with it.
+    /// Replaces the spec with one that weakens nothing. The next operation reconciles the cluster
+    /// with it.
     public void write(ClusterSpec spec) throws IOException {
+        write(spec, SettingsConfirmation.NONE);
+    }
+
+    /// @throws OperatorException if the spec weakens protection beyond the confirmation
+    public void write(ClusterSpec spec, SettingsConfirmation confirmation) throws IOException {
         managerState.sharing().requireSafe(spec);
-        state.write(spec);
+        state.settings().store(spec, confirmation);
+    }
+
+    /// Returns the age recipients of new backups; empty for plain text. They may come from the
+    /// repository.
+    public List<String> recipients() throws IOException {
+        return state.settings().recipients(spec());
     }
 
     /// Replaces the hosts and endpoints of an external cluster, also for this handle.

@@ -8,6 +8,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -21,6 +22,7 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.slf4j.Logger;
@@ -39,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -187,7 +190,8 @@ public final class ClusterRegistry {
     ///
     /// @throws OperatorException [Failure#BUSY] if another cluster has taken a new host's port
     ///   since it was chosen
-    public void change(Cluster cluster, ClusterSpec wanted) throws IOException {
+    public void change(Cluster cluster, ClusterSpec wanted, SettingsConfirmation confirmation)
+            throws IOException {
         try (var _ = managerState.lockPorts()) {
             var known = cluster.spec().hosts();
             var added =
@@ -197,7 +201,7 @@ public final class ClusterRegistry {
             if (!added.isEmpty()) {
                 requireOwnPorts(cluster.name(), added);
             }
-            cluster.write(wanted);
+            cluster.write(wanted, confirmation);
         }
     }
 
@@ -319,10 +323,18 @@ public final class ClusterRegistry {
             ClusterSpec spec,
             Map<Path, String> secrets,
             Optional<SigningKey> successor,
-            Optional<String> incarnation)
+            Optional<String> incarnation,
+            SettingsConfirmation confirmation)
             throws IOException {
         try (var _ = managerState.lock()) {
             requireAdoptable(spec);
+            if (adoptedBefore(spec.name()).isPresent()) {
+                // A takeover retires the spec that the gate compares with.
+                managerState
+                        .clusterDirectory(spec.name())
+                        .settings()
+                        .requireConfirmed(spec, confirmation);
+            }
             Optional<ClusterRecord> before =
                     successor.isEmpty() ? adoptedBefore(spec.name()) : Optional.empty();
             var known = managerState.cluster(spec.name());
@@ -336,7 +348,7 @@ public final class ClusterRegistry {
             }
             state.changePki(() -> ClusterPki.createSigner(pki));
             state.writeCredentials(secrets);
-            state.write(spec);
+            state.settings().store(spec, confirmation);
             if (before.filter(record -> record.state() != State.DESTROYED).isEmpty()) {
                 state.write(KnownMembers.NONE);
             }
@@ -359,53 +371,82 @@ public final class ClusterRegistry {
         }
     }
 
-    /// Registers an external cluster with a given signing key, or replaces its spec. The UID and
-    /// the incarnation depend only on the key and the name, so an empty state directory continues
-    /// the same repository and lineage.
-    public Cluster register(ClusterSpec spec, SigningKey key) throws IOException {
-        var name = spec.name();
-        managerState.sharing().requireSafe(spec);
+    /// Registers the cluster of `daemon run --spec`, or replaces its spec. The UID and the
+    /// incarnation depend only on the key and the name, so an empty state directory continues the
+    /// same repository and lineage.
+    ///
+    /// @param written the fields to which the file gives a value
+    public Cluster register(ClusterSpec spec, SigningKey key, Set<String> written)
+            throws IOException {
         try (var _ = managerState.lock()) {
-            var before = adoptedBefore(name);
-            if (before.isEmpty() && managerState.cluster(name).isPresent()) {
-                throw exists(name);
+            StoredClusterState state = stateWithKey(spec, key);
+            boolean isNew = adoptedBefore(spec.name()).isEmpty() || state.settings().onlyRestores();
+            state.settings().storeFile(spec, written);
+            if (isNew) {
+                state.claims().inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
             }
-            var state = managerState.newCluster(name);
-            var pki = state.pki();
-            state.changePki(() -> ClusterPki.importSigner(pki, key));
-            var stored = ClusterPki.open(pki).signer().verifyingKey();
-            if (!stored.equals(key.verifyingKey())) {
-                throw ErrorCode.CLUSTER_EXISTS.error(
-                        "cluster \"%s\" is registered with the signing key %s, not %s"
-                                .formatted(
-                                        name,
-                                        stored.fingerprint(),
-                                        key.verifyingKey().fingerprint()),
-                        Remedy.check(
-                                "pass the registered key, or set QUORATE_HOME to an empty"
-                                        + " directory"));
-            }
-            state.write(spec);
-            if (before.isEmpty()) {
-                state.claims().inheritNextToken();
-                UUID uid = derivedUid(stored, name);
-                state.write(KnownMembers.NONE);
-                state.write(
-                        new ClusterRecord(
-                                ClusterRecord.FORMAT,
-                                name,
-                                uid.toString(),
-                                "%s-%016x".formatted(name, uid.getMostSignificantBits()),
-                                clock.instant(),
-                                State.ACTIVE,
-                                "",
-                                true));
-            } else if (before.get().state() == State.DESTROYED) {
-                state.write(KnownMembers.NONE);
-                state.write(before.get().in(State.ACTIVE));
-            }
-            return connector.open(managerState, state);
+            return activate(state, key);
         }
+    }
+
+    /// Registers the cluster of another machine's daemon, in order to restore it. A manager's state
+    /// stays one, and takes only a spec that weakens nothing.
+    public Cluster registerToRestore(ClusterSpec spec, SigningKey key) throws IOException {
+        try (var _ = managerState.lock()) {
+            StoredClusterState state = stateWithKey(spec, key);
+            if (adoptedBefore(spec.name())
+                    .filter(record -> record.state() != State.DESTROYED)
+                    .isEmpty()) {
+                state.claims().inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
+            }
+            state.settings().store(spec, SettingsConfirmation.NONE);
+            return activate(state, key);
+        }
+    }
+
+    private StoredClusterState stateWithKey(ClusterSpec spec, SigningKey key) throws IOException {
+        String name = spec.name();
+        managerState.sharing().requireSafe(spec);
+        if (adoptedBefore(name).isEmpty() && managerState.cluster(name).isPresent()) {
+            throw exists(name);
+        }
+
+        StoredClusterState state = managerState.newCluster(name);
+        Path pki = state.pki();
+        state.changePki(() -> ClusterPki.importSigner(pki, key));
+        VerifyingKey stored = ClusterPki.open(pki).signer().verifyingKey();
+        if (!stored.equals(key.verifyingKey())) {
+            throw ErrorCode.CLUSTER_EXISTS.error(
+                    "cluster \"%s\" is registered with the signing key %s, not %s"
+                            .formatted(
+                                    name, stored.fingerprint(), key.verifyingKey().fingerprint()),
+                    Remedy.check(
+                            "pass the registered key, or set QUORATE_HOME to an empty directory"));
+        }
+        return state;
+    }
+
+    private Cluster activate(StoredClusterState state, SigningKey key) throws IOException {
+        String name = state.name();
+        Optional<ClusterRecord> before = adoptedBefore(name);
+        if (before.isEmpty()) {
+            UUID uid = derivedUid(key.verifyingKey(), name);
+            state.write(KnownMembers.NONE);
+            state.write(
+                    new ClusterRecord(
+                            ClusterRecord.FORMAT,
+                            name,
+                            uid.toString(),
+                            "%s-%016x".formatted(name, uid.getMostSignificantBits()),
+                            clock.instant(),
+                            State.ACTIVE,
+                            "",
+                            true));
+        } else if (before.get().state() == State.DESTROYED) {
+            state.write(KnownMembers.NONE);
+            state.write(before.get().in(State.ACTIVE));
+        }
+        return connector.open(managerState, state);
     }
 
     /// Changing this derivation would separate existing clusters from their backups.
@@ -562,7 +603,7 @@ public final class ClusterRegistry {
         if (signer.isPresent()) {
             cluster.changePki(() -> ClusterPki.importSigner(pki, signer.get()));
         }
-        cluster.write(spec);
+        cluster.settings().store(spec, SettingsConfirmation.NONE);
         if (caDirectory.isPresent()) {
             importCas(caDirectory.get(), cluster, spec);
         } else {

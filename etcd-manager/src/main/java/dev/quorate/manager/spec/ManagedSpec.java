@@ -81,9 +81,12 @@ public record ManagedSpec(
 
     @Override
     public ManagedSpec withBackup(BackupSettings wanted) {
-        var updated = policies.withBackup(wanted);
+        return withPolicies(policies.withBackup(wanted));
+    }
+
+    public ManagedSpec withPolicies(Policies wanted) {
         return new ManagedSpec(
-                name, version, members, hosts, etcd, tls, endpointsHook, replacement, updated);
+                name, version, members, hosts, etcd, tls, endpointsHook, replacement, wanted);
     }
 
     @Override

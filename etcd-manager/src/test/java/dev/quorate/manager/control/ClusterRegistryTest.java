@@ -15,6 +15,7 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,12 +124,12 @@ class ClusterRegistryTest {
         try (var cluster = clusters().open("c")) {
             clusters().prepare(other, "", Optional.empty()).close();
             assertThatExceptionOfType(OperatorException.class)
-                    .isThrownBy(() -> clusters().change(cluster, wanted))
+                    .isThrownBy(() -> clusters().change(cluster, wanted, SettingsConfirmation.NONE))
                     .withMessageContaining(
                             "host local-2: one of its ports is used by cluster other");
             assertThat(cluster.managedSpec()).isEqualTo(spec);
 
-            clusters().change(cluster, spec.withFlags(Map.of()));
+            clusters().change(cluster, spec.withFlags(Map.of()), SettingsConfirmation.NONE);
             assertThat(cluster.managedSpec()).isEqualTo(spec.withFlags(Map.of()));
         }
     }
@@ -144,7 +145,7 @@ class ClusterRegistryTest {
         Files.writeString(file, "half of a line");
 
         try (var cluster = clusters().open("c")) {
-            clusters().change(cluster, wanted);
+            clusters().change(cluster, wanted, SettingsConfirmation.NONE);
 
             assertThat(cluster.managedSpec().hosts()).hasSize(2);
         }

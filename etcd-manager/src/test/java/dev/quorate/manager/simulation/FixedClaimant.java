@@ -25,7 +25,7 @@ public record FixedClaimant(ClaimRecord current) implements Claimant {
     @Override
     public void require(ObservedToken recorded) {
         if (!current.admits(recorded.token())) {
-            throw new ClaimConflict("prod", current, List.of(recorded), false).error();
+            throw new ClaimConflict("prod", current, List.of(recorded), false, false).error();
         }
     }
 }

@@ -24,6 +24,7 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.RestartTiming;
 import dev.quorate.restore.systemd.SystemdNode;
@@ -132,7 +133,8 @@ class NodesTest {
                         new SpecReader(root.resolve("store")).readStored("spec", yaml).orThrow(),
                         Map.of(),
                         Optional.empty(),
-                        Optional.empty());
+                        Optional.empty(),
+                        SettingsConfirmation.NONE);
     }
 
     private static String peerUrl(int host) {

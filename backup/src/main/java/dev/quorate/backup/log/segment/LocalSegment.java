@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /// A finalized, signed segment in a local file, which may not be uploaded yet.
@@ -24,6 +25,11 @@ import java.util.Optional;
 public record LocalSegment(Path file, SegmentName name, Segment segment, ContentDigest stored) {
     public LineageId lineage() {
         return segment.lineage();
+    }
+
+    /// Returns the age recipients; empty for plain text.
+    public List<String> recipients() {
+        return segment.encryption().map(EncryptionHeader::recipients).orElse(List.of());
     }
 
     public long first() {

@@ -58,7 +58,7 @@ final class RestoreAdvisor {
         this.service = service;
         this.scope = service.scope();
         this.cluster = scope.cluster().orElseThrow();
-        this.encrypted = !cluster.spec().backup().recipients().isEmpty();
+        this.encrypted = !cluster.recipients().isEmpty();
     }
 
     RestoreAdvice at(Instant time) throws IOException, InterruptedException {

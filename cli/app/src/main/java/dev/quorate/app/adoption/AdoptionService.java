@@ -81,6 +81,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -159,7 +160,8 @@ public record AdoptionService(
             ClusterSpec spec,
             Map<Path, String> secrets,
             Trust trust,
-            Optional<EndorsementScan.Summary> endorsement) {
+            Optional<EndorsementScan.Summary> endorsement,
+            List<SpecDiff.Change> weakenings) {
         @Override
         public String toString() {
             return summary.toString();
@@ -263,7 +265,23 @@ public record AdoptionService(
                 spec,
                 secrets,
                 trust,
-                takeover.map(found -> found.successor().summary()));
+                takeover.map(found -> found.successor().summary()),
+                weakenings(beforeOptIn(spec), takeover));
+    }
+
+    /// Compares with an earlier registration, even a forgotten one, and with the repository.
+    private List<SpecDiff.Change> weakenings(ClusterSpec spec, Optional<Takeover> takeover)
+            throws IOException {
+        var found = new ArrayList<SpecDiff.Change>();
+        if (clusters.registry().adoptedBefore(spec.name()).isPresent()) {
+            found.addAll(
+                    clusters.managerState()
+                            .clusterDirectory(spec.name())
+                            .settings()
+                            .weakenings(spec));
+        }
+        takeover.ifPresent(earlier -> found.addAll(earlier.signed().weakenings(spec)));
+        return SpecDiff.oncePerField(found);
     }
 
     /// Registers the cluster, then takes and verifies a first backup. Repeating it is harmless.
@@ -278,7 +296,8 @@ public record AdoptionService(
                     repository -> repository.endorsements().publish(successor.key()), progress);
             forgetIfRegistered(spec.name(), caller);
         }
-        try (Cluster cluster = saveRegistration(plan, takeover)) { // The point of no return.
+        try (Cluster cluster =
+                saveRegistration(plan, takeover, caller)) { // The point of no return.
             record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
             if (takeover.isPresent()) {
                 announceSigningKey(cluster, progress);
@@ -334,7 +353,7 @@ public record AdoptionService(
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             ClusterSpec desired = AdoptedSpec.withRepair(cluster.spec(), true);
             List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);
-            new RepairOptIn(cluster).apply(desired);
+            new RepairOptIn(cluster).apply(desired, caller.confirmation());
             record(cluster, "apply", command, caller);
             return new Outcome(cluster.name(), true, changes);
         }
@@ -663,12 +682,18 @@ public record AdoptionService(
         }
     }
 
-    private Cluster saveRegistration(Plan plan, Optional<Takeover> takeover) throws IOException {
+    private Cluster saveRegistration(Plan plan, Optional<Takeover> takeover, Caller caller)
+            throws IOException {
         Optional<SigningKey> successor = takeover.map(found -> found.successor().key());
         Optional<String> incarnation =
                 takeover.flatMap(Takeover::lineage).map(LineageManifest::token);
         return clusters.registry()
-                .adopt(beforeOptIn(plan.spec()), plan.secrets(), successor, incarnation);
+                .adopt(
+                        beforeOptIn(plan.spec()),
+                        plan.secrets(),
+                        successor,
+                        incarnation,
+                        caller.confirmation());
     }
 
     /// From here on, the earlier fingerprint may be outdated even if the backup fails.
@@ -717,18 +742,28 @@ public record AdoptionService(
         }
     }
 
+    /// Says why a cluster is registered from a spec file.
+    public enum Purpose {
+        /// The daemon of this state is the cluster's manager.
+        MANAGE,
+        /// Another machine's daemon is the manager.
+        RESTORE
+    }
+
     /// Registers external clusters with a given signing key, even if etcd or a store is down. All
     /// files are checked first. A dry run contacts no store, because the Helm chart runs one
     /// without credentials.
     public List<Registered> register(
             List<Path> files,
             Path keyFile,
+            Purpose purpose,
             boolean dryRun,
             Caller caller,
             ProgressListener progress)
             throws IOException, InterruptedException {
         var key = SigningKey.loadGiven(keyFile);
         var specs = new LinkedHashMap<String, ClusterSpec>();
+        var written = new HashMap<String, Set<String>>();
         for (Path file : files) {
             ClusterSpec spec = loader.readAny(file, progress);
             if (spec.external().isEmpty() || spec.backup().store().isEmpty()) {
@@ -741,6 +776,7 @@ public record AdoptionService(
                                                 + " store to the spec"))
                         .as(Failure.BAD_INPUT);
             }
+            written.put(spec.name(), SpecDiff.writtenFields(Files.readString(file)));
             if (specs.put(spec.name(), spec) != null) {
                 throw ErrorCode.USAGE.error(
                         "several specs describe cluster \"%s\"".formatted(spec.name()),
@@ -750,7 +786,17 @@ public record AdoptionService(
         var registered = new ArrayList<Registered>();
         for (ClusterSpec spec : specs.values()) {
             if (!dryRun) {
-                try (Cluster cluster = clusters.registry().register(spec, key)) {
+                try (Cluster cluster =
+                        switch (purpose) {
+                            case MANAGE ->
+                                    clusters.registry()
+                                            .register(
+                                                    spec,
+                                                    key,
+                                                    Objects.requireNonNull(
+                                                            written.get(spec.name())));
+                            case RESTORE -> clusters.registry().registerToRestore(spec, key);
+                        }) {
                     record(cluster, "adopt", "registered from a spec file", caller);
                 }
                 admission(progress).advise(spec, /* dryRun= */ false);
@@ -772,7 +818,9 @@ public record AdoptionService(
         Clusters.requireNotDestroyed(cluster);
         new ClaimService(repositories.stores()).requireCurrent(cluster, progress);
         if (file == null) {
-            cluster.require(Capability.PROVISION);
+            if (cluster.state().settings().unconfirmed(cluster.spec()).isEmpty()) {
+                cluster.require(Capability.PROVISION);
+            }
             return cluster.spec();
         }
         ClusterSpec current = cluster.spec();
@@ -816,9 +864,9 @@ public record AdoptionService(
         try (var _ = cluster.lock(Role.OPERATION, command, caller.user(), lockTimeout)) {
             List<SpecDiff.Change> changes = SpecDiff.between(cluster.spec(), desired);
             if (turnsOnRepair(cluster.spec(), desired)) {
-                new RepairOptIn(cluster).apply(desired);
+                new RepairOptIn(cluster).apply(desired, caller.confirmation());
             } else {
-                cluster.write(desired);
+                cluster.write(desired, caller.confirmation());
             }
             record(cluster, "apply", command, caller);
             return new Outcome(cluster.name(), true, changes);

@@ -15,6 +15,8 @@ import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.directory.ClaimState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
+import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -59,7 +61,11 @@ public record RepairOptIn(Cluster cluster) {
     }
 
     /// Claims the nodes, and stores the spec. The caller holds the cluster's lock.
-    void apply(ClusterSpec desired) throws IOException, InterruptedException {
+    void apply(ClusterSpec desired, SettingsConfirmation confirmation)
+            throws IOException, InterruptedException {
+        if (cluster.state().settings().onlyRestores()) {
+            throw SettingsGate.notManager(cluster.name());
+        }
         check(desired);
         ClaimState claims = cluster.state().claims();
         // The nodes do not record the claim of a mere adoption.
@@ -73,7 +79,7 @@ public record RepairOptIn(Cluster cluster) {
                     "The spec is unchanged. Other nodes may have been claimed.",
                     Remedy.repeat());
         }
-        cluster.write(desired);
+        cluster.write(desired, confirmation);
     }
 
     public static String result(String cluster) {

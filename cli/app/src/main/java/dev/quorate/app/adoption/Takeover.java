@@ -13,6 +13,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
+import dev.quorate.manager.state.directory.SignedSettings;
 
 import java.io.IOException;
 import java.util.Comparator;
@@ -26,12 +27,14 @@ import java.util.Optional;
 /// @param lineage the newest lineage, which continues if etcd still has the same history
 /// @param spec the spec as of the last backup
 /// @param encrypted whether the newest trusted backup is encrypted
+/// @param signed the settings that the new key endorses
 record Takeover(
         VerifyingKey earlier,
         SuccessorKey successor,
         Optional<LineageManifest> lineage,
         Optional<ClusterSpec> spec,
-        boolean encrypted) {
+        boolean encrypted,
+        SignedSettings signed) {
     /// @throws OperatorException if nothing in the repository has one of these fingerprints
     static VerifyingKey trusted(BackupRepository repository, List<String> fingerprints)
             throws IOException {
@@ -90,7 +93,8 @@ record Takeover(
                 successor,
                 lineages.manifests().stream().max(Comparator.comparing(LineageManifest::openedAt)),
                 spec,
-                isEncrypted(repository, next) || isEncrypted(repository, earlier));
+                isEncrypted(repository, next) || isEncrypted(repository, earlier),
+                repository.claims(next, "").settings());
     }
 
     private static boolean isEncrypted(BackupRepository repository, VerifyingKey trusted)

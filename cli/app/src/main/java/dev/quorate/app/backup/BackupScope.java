@@ -297,7 +297,7 @@ public record BackupScope(
     /// who can write to the store could otherwise choose a new cluster's recipients.
     public Optional<ClusterSpec> spec() throws IOException {
         if (cluster.isPresent() && !hasOutdatedSettings(cluster.get())) {
-            return Optional.of(cluster.get().spec());
+            return Optional.of(cluster.get().spec().withRecipients(cluster.get().recipients()));
         }
         var written = verified ? repository.spec(requireTrust()) : Optional.<String>empty();
         return written.isPresent()

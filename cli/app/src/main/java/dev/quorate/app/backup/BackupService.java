@@ -164,7 +164,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
 
     public static void warnOfPlaintextUpload(BackupScope scope, ProgressListener progress)
             throws IOException {
-        if (scope.cluster().orElseThrow().spec().backup().recipients().isEmpty()
+        if (scope.cluster().orElseThrow().recipients().isEmpty()
                 && scope.address() instanceof StoreAddress.S3 s3
                 && s3.options().isRemotePlaintext()) {
             progress.warning(

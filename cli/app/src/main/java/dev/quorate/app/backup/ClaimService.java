@@ -81,6 +81,9 @@ public record ClaimService(StoreOpener stores) implements ClusterConnector.Publi
         if (lifecycle != ClusterRecord.State.ACTIVE && lifecycle != ClusterRecord.State.RESTORING) {
             return false;
         }
+        if (state.settings().onlyRestores()) {
+            return false;
+        }
         return !spec.backup().escrow().isEmpty() || state.claims().published().isPresent();
     }
 
@@ -95,6 +98,7 @@ public record ClaimService(StoreOpener stores) implements ClusterConnector.Publi
                     repository -> {
                         repository.requireOwner(
                                 cluster.record().uid(), cluster.pki().signer().verifyingKey());
+                        var _ = repository.compareManager(cluster, List.of());
                         return repository.publishSettings(cluster, true);
                     });
         } catch (OperatorException failed) {
@@ -158,6 +162,7 @@ public record ClaimService(StoreOpener stores) implements ClusterConnector.Publi
     static boolean hostsAreDue(StoredClusterState state, ClusterSpec spec, Optional<Instant> now)
             throws IOException {
         if (spec.accessibleHosts().isEmpty()
+                || state.settings().onlyRestores()
                 || state.record().state() != ClusterRecord.State.ACTIVE) {
             return false;
         }

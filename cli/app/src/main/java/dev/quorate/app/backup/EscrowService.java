@@ -117,6 +117,7 @@ public record EscrowService(
             return ClaimService.usesStore(state, spec)
                     && isCurrentManager(state)
                     && state.claims().unknownSuccessor().isEmpty()
+                    && state.settings().unconfirmed(spec).isEmpty()
                     && (!state.claims().isPublished() || Escrow.outdated(state, spec));
         } catch (IOException | UncheckedIOException | OperatorException unreadable) {
             return false;

@@ -41,7 +41,7 @@ public record RecoveryCommand(@JsonValue String command, String advice) {
                                 .with("--latest", "--to-file", cluster.name() + ".db"),
                         cluster);
         String hint = "";
-        if (!cluster.spec().backup().recipients().isEmpty()) {
+        if (!cluster.recipients().isEmpty()) {
             restore = restore.with("--identity", "FILE");
             hint = " (replace FILE with the age identity file)";
         }

@@ -30,6 +30,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.install.RestoreTool;
@@ -174,7 +175,13 @@ public record ChangeService(
         }
         Cluster.Request request = plan.request(caller, timeouts);
         return run(
-                plan.cluster(), request, plan.current(), plan.desired(), timeouts.lock(), progress);
+                plan.cluster(),
+                request,
+                plan.current(),
+                plan.desired(),
+                caller.confirmation(),
+                timeouts.lock(),
+                progress);
     }
 
     /// Runs an operation under the cluster's lock.
@@ -185,6 +192,7 @@ public record ChangeService(
             Cluster.Request request,
             ClusterSpec current,
             ClusterSpec desired,
+            SettingsConfirmation confirmation,
             Duration lockTimeout,
             ProgressListener progress)
             throws IOException, InterruptedException {
@@ -210,8 +218,8 @@ public record ChangeService(
             }
             cluster.context().requireNoBlockingOperation(intent);
             var binaries = installer.binaries(cluster.memberVersions().highest(managed), progress);
-            if (!cluster.spec().equals(desired)) {
-                clusters.registry().change(cluster, desired);
+            if (!cluster.spec().equals(desired) || !confirmation.isEmpty()) {
+                clusters.registry().change(cluster, desired, confirmation);
             }
             recordStart(cluster, intent, binaries);
             try {

@@ -143,7 +143,15 @@ public record ClusterCreator(
                             caller.user(),
                             timeouts.operation());
             var spec = cluster.spec();
-            var result = changes.run(cluster, request, spec, spec, timeouts.lock(), progress);
+            var result =
+                    changes.run(
+                            cluster,
+                            request,
+                            spec,
+                            spec,
+                            caller.confirmation(),
+                            timeouts.lock(),
+                            progress);
             ClusterStore.noteLocation(clusters.managerState(), cluster, progress);
             return result;
         }

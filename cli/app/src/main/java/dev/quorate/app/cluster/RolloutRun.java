@@ -21,6 +21,8 @@ import dev.quorate.manager.plan.model.PlanStep;
 import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.plan.model.UpgradePath;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
+import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
 import java.util.Optional;
@@ -71,6 +73,7 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
                         plan.desired()
                                 .requireManaged()
                                 .withEtcd(plan.current().requireManaged().etcd()),
+                        caller.confirmation(),
                         timeouts.lock(),
                         progress);
         if (!rollout.upgrade()) {
@@ -87,6 +90,7 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
                                 reconcile,
                                 cluster.spec(),
                                 cluster.spec(),
+                                SettingsConfirmation.NONE,
                                 timeouts.lock(),
                                 progress));
             } catch (OperatorException failed) {
@@ -162,8 +166,13 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
     static OperatorException failed(
             Cluster cluster, Rollout rollout, ClusterSpec before, OperatorException failure)
             throws IOException {
+        SettingsGate gate = cluster.state().settings();
+        String kept =
+                before.policies().equals(cluster.spec().policies())
+                        ? ""
+                        : " The new backup settings, objectives and schedules remain in force.";
         if (failure.code() == ErrorCode.ROLLOUT_REVERTED) {
-            cluster.write(rollout.from().applyTo(before.requireManaged()));
+            gate.revert(rollout.from().applyTo(before.requireManaged()));
             var undo =
                     rollout.upgrade()
                             ? UpgradePath.command(cluster.name(), rollout.from().version())
@@ -171,7 +180,8 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
             return failure.code()
                     .error(
                             failure.problem(),
-                            "The previous spec is stored again. No further member was restarted.",
+                            "The previous spec is stored again. No further member was restarted."
+                                    + kept,
                             failure.remedy()
                                     .then(
                                             undo.comment(
@@ -180,7 +190,10 @@ record RolloutRun(EtcdInstaller installer, Repositories repositories, ChangeServ
                     .as(Failure.FAILED);
         }
         if (failure.changedNothing() && failure.code() != ErrorCode.LOCK_LOST) {
-            cluster.write(before);
+            gate.revert(before.requireManaged());
+            if (!kept.isEmpty()) {
+                return failure.withUnchanged("No member was changed." + kept);
+            }
         }
         return failure;
     }

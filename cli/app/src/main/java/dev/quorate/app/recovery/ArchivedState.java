@@ -130,7 +130,7 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
 
     /// The identity of an earlier recipient may be lost.
     private boolean current(Optional<List<String>> recipients) throws IOException {
-        var wanted = new AgeRecipients(cluster.spec().backup().recipients()).texts();
+        var wanted = new AgeRecipients(cluster.recipients()).texts();
         return Set.copyOf(wanted).equals(Set.copyOf(recipients.orElse(List.of())));
     }
 }

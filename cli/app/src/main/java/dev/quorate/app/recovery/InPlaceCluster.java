@@ -271,11 +271,7 @@ record InPlaceCluster(
                     "The members last ran etcd %s, so the spec is changed from %s to that version."
                             .formatted(version, managed.version()));
         }
-        var changes =
-                SpecDiff.between(stored, spec).stream()
-                        .map(change ->
-                                change.field() + (change.weakens() ? " (weakens protection)" : ""))
-                        .toList();
+        var changes = SpecDiff.between(stored, spec).stream().map(SpecDiff.Change::field).toList();
         if (!changes.isEmpty()) {
             notes.add("These fields of the spec change: %s.".formatted(String.join(", ", changes)));
         }

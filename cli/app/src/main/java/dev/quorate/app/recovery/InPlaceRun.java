@@ -30,6 +30,7 @@ import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
@@ -38,6 +39,7 @@ import dev.quorate.manager.state.Journal;
 import dev.quorate.manager.state.JournalEntry;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.Restorer;
@@ -101,6 +103,7 @@ public final class InPlaceRun {
     private final RestoreTool tool;
     private final PhaseClock time;
     private final SurvivorCopy survivorCopy;
+    private SettingsConfirmation confirmation = SettingsConfirmation.NONE;
 
     InPlaceRun(
             InPlacePlanner planner,
@@ -127,11 +130,21 @@ public final class InPlaceRun {
         cluster.rebuild().ifPresent(ControlPlaneRebuild::requireConsent);
     }
 
+    /// Returns what the spec file of the restore weakens, if it has one.
+    public List<SpecDiff.Change> weakenings(InPlacePlan plan) throws IOException {
+        if (plan.resumed() || cluster.options().specFile().isEmpty()) {
+            return List.of();
+        }
+        return handle.state().settings().weakenings(cluster.spec());
+    }
+
     /// Runs the restore, or resumes it.
     ///
     /// @throws OperatorException [ErrorCode#CONFLICT] if the cluster has changed since the plan, or
     ///   the error of the step that failed
-    public InPlaceResult apply(InPlacePlan confirmed) throws IOException, InterruptedException {
+    public InPlaceResult apply(InPlacePlan confirmed, SettingsConfirmation ofWeakenings)
+            throws IOException, InterruptedException {
+        confirmation = ofWeakenings;
         time.skip();
         EtcdBinaries etcd = binariesFor(confirmed);
         try (HeldLock lock = takeOperationLock();
@@ -321,7 +334,7 @@ public final class InPlaceRun {
         Backup base = work.restore().point().chain().base();
         Restorer.keepAccess(handle, base.manifest(), handle.clock());
         lock.check();
-        registry.change(handle, spec.withVersion(work.version()));
+        registry.change(handle, spec.withVersion(work.version()), confirmation);
     }
 
     /// Runs the remaining phases, and returns the time until the cluster was back in service.

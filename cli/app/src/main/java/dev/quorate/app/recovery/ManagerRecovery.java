@@ -192,7 +192,7 @@ public record ManagerRecovery(
             markIncomplete(state);
             trustHosts(candidate, state, warnings);
             if (directory.cluster(name).isEmpty()) {
-                installState(candidate, state); // The point of no return.
+                installState(candidate, state, caller); // The point of no return.
             }
         }
         restoreCredentials(candidate, progress);
@@ -243,8 +243,7 @@ public record ManagerRecovery(
         TakeoverEvidence evidence =
                 stored.withHosts(readHosts(archive, spec))
                         .withKnown(directory.clusterDirectory(name));
-        var plan =
-                TakeoverPlan.of(archive.claim(), escrowed, spec, evidence, request.leakedSince());
+
         StoredClusterState existing = directory.clusterDirectory(name);
         boolean replacesState =
                 directory.cluster(name).isPresent()
@@ -253,6 +252,16 @@ public record ManagerRecovery(
         if (!replacesState) {
             requireUnused(existing);
         }
+        List<SpecDiff.Change> weakensState =
+                replacesState ? request.weakenings(existing, spec) : List.of();
+        var plan =
+                TakeoverPlan.of(
+                        archive.claim(),
+                        escrowed,
+                        spec,
+                        evidence,
+                        weakensState,
+                        request.leakedSince());
         plan.requireAllowed(
                 request.override(),
                 "the escrow",
@@ -366,11 +375,13 @@ public record ManagerRecovery(
         state.store().delete(state.key(INCOMPLETE));
     }
 
-    private void installState(Candidate candidate, StoredClusterState state) throws IOException {
+    private void installState(Candidate candidate, StoredClusterState state, Caller caller)
+            throws IOException {
         StateStore.FileChange beforeRecord =
                 () -> {
                     candidate.escrow().recordIn(state);
-                    takeover.raiseClaim(state, candidate.takeover(), connector.clock().instant());
+                    takeover.raiseClaim(
+                            state, candidate.takeover(), caller, connector.clock().instant());
                 };
         candidate.archive().install(state, beforeRecord);
     }

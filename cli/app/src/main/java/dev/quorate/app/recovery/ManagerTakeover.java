@@ -26,9 +26,11 @@ import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -66,6 +68,16 @@ public record ManagerTakeover(
         TakeoverEvidence credible(TakeoverEvidence stored) {
             return leakedSince.isPresent() ? stored.withoutSpec() : stored;
         }
+
+        /// The state also knows the settings that the store had earlier, which a leaked key may
+        /// have signed.
+        List<SpecDiff.Change> weakenings(StoredClusterState state, ClusterSpec spec)
+                throws IOException {
+            SettingsGate gate = state.settings();
+            return leakedSince.isPresent()
+                    ? gate.weakeningsOfStoredSpec(spec)
+                    : gate.weakenings(spec);
+        }
     }
 
     public TakeoverPlan plan(Cluster cluster, Request request, ProgressListener progress)
@@ -80,7 +92,14 @@ public record ManagerTakeover(
                             .onThisMachine(stored.newestSpec(own, known, cluster.managerState()));
             TakeoverEvidence evidence =
                     stored.withHosts(cluster.hostClaims(spec).read()).withKnown(cluster.state());
-            var plan = TakeoverPlan.of(own, known, spec, evidence, request.leakedSince());
+            var plan =
+                    TakeoverPlan.of(
+                            own,
+                            known,
+                            spec,
+                            evidence,
+                            request.weakenings(cluster.state(), spec),
+                            request.leakedSince());
 
             plan.requireAllowed(request.override(), "this state", newerSource(spec));
             return plan;
@@ -129,7 +148,8 @@ public record ManagerTakeover(
                         Remedy.repeat());
             }
             cluster.managerState().sharing().requireSafe(plan.inputs().spec());
-            raiseClaim(cluster.state(), plan, cluster.clock().instant()); // The point of no return.
+            // The point of no return.
+            raiseClaim(cluster.state(), plan, caller, cluster.clock().instant());
         }
         cluster.state()
                 .append(
@@ -162,15 +182,15 @@ public record ManagerTakeover(
     }
 
     /// Takes steps 3 and 4.
-    void raiseClaim(StoredClusterState state, TakeoverPlan plan, Instant now) throws IOException {
+    void raiseClaim(StoredClusterState state, TakeoverPlan plan, Caller caller, Instant now)
+            throws IOException {
         ClusterSpec spec = plan.inputs().spec();
+        state.settings().store(spec, caller.confirmation());
         if (plan.inputs().outdated()) {
             // Its etcd versions and unfinished operations would undo later changes.
             state.retireJournal(now);
         }
-        if (!plan.changes().isEmpty()) {
-            state.write(spec);
-        }
+
         if (plan.newCas()) {
             ClusterSpec.TlsSettings tls = spec.requireManaged().tls();
             state.openPki()

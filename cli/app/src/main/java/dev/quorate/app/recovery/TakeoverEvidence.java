@@ -12,6 +12,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SignedSettings;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
@@ -23,11 +24,13 @@ import java.util.stream.Stream;
 /// The evidence on the hosts and in the store about the other managers of a cluster.
 ///
 /// @param spec the newest signed spec in the store
+/// @param signed what the settings gate compares with
 /// @param unknownSuccessor whether an untrusted key claims to have replaced the signing key
 /// @param notCompared each source that could not be read, with the cause
 record TakeoverEvidence(
         List<ObservedToken> tokens,
         Optional<StoreClaims.Stored> spec,
+        SignedSettings signed,
         boolean unknownSuccessor,
         List<String> notCompared) {
     static TakeoverEvidence inStore(
@@ -41,18 +44,24 @@ record TakeoverEvidence(
                                 new SpecReader(directory.store())
                                                 .readStored("claim.json", stored.spec())
                                         instanceof SpecResult.Valid),
+                claims.settings(),
                 repository.successions().replacement(key).isPresent(),
                 List.of());
     }
 
     static TakeoverEvidence withoutStore(String problem) {
         return new TakeoverEvidence(
-                List.of(), Optional.empty(), false, List.of(ObservedToken.STORE + ": " + problem));
+                List.of(),
+                Optional.empty(),
+                SignedSettings.NONE,
+                false,
+                List.of(ObservedToken.STORE + ": " + problem));
     }
 
     /// A leaked key can have signed any spec.
     TakeoverEvidence withoutSpec() {
-        return new TakeoverEvidence(tokens, Optional.empty(), unknownSuccessor, notCompared);
+        return new TakeoverEvidence(
+                tokens, Optional.empty(), SignedSettings.NONE, unknownSuccessor, notCompared);
     }
 
     boolean contradicts(ClaimRecord record) {
@@ -70,7 +79,7 @@ record TakeoverEvidence(
                     .ifPresent(
                             problem -> missing.add("host %s: %s".formatted(reply.host(), problem)));
         }
-        return new TakeoverEvidence(tokens, spec, unknownSuccessor, missing)
+        return new TakeoverEvidence(tokens, spec, signed, unknownSuccessor, missing)
                 .withTokens(HostClaims.tokens(replies));
     }
 
@@ -83,6 +92,7 @@ record TakeoverEvidence(
         return new TakeoverEvidence(
                 Stream.concat(tokens.stream(), more.stream()).toList(),
                 spec,
+                signed,
                 unknownSuccessor,
                 notCompared);
     }

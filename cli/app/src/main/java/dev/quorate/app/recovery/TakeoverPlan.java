@@ -14,6 +14,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,6 +22,7 @@ import java.util.Optional;
 /// Planning changes nothing.
 ///
 /// @param changes how the spec differs from that of the state or the escrow
+/// @param weakenings what the spec weakens, compared with the state, the escrow and the store
 /// @param recipients for whom new backups are encrypted; empty if they are not
 /// @param notCompared each source that could not be read, with the cause
 /// @param abandoned the newer settings that are not available, so that the takeover needs an
@@ -30,6 +32,7 @@ import java.util.Optional;
 public record TakeoverPlan(
         String cluster,
         List<SpecDiff.Change> changes,
+        List<SpecDiff.Change> weakenings,
         List<String> recipients,
         List<String> escrowRecipients,
         List<String> notCompared,
@@ -47,12 +50,14 @@ public record TakeoverPlan(
 
     /// @param known the spec of `own`
     /// @param spec the result of [TakeoverEvidence#newestSpec]
+    /// @param weakensState what the spec weakens on this machine
     /// @param leakedSince if present, the store's tokens are exceeded but not believed
     static TakeoverPlan of(
             ClaimRecord own,
             ClusterSpec known,
             ClusterSpec spec,
             TakeoverEvidence evidence,
+            List<SpecDiff.Change> weakensState,
             Optional<Instant> leakedSince) {
         boolean leaked = leakedSince.isPresent();
         List<ObservedToken> newer =
@@ -62,16 +67,21 @@ public record TakeoverPlan(
         Optional<String> abandoned = Optional.empty();
         boolean newCas = false;
         if (!unavailable.isEmpty()) {
-            var conflict = new ClaimConflict(spec.name(), updated, unavailable, false);
+            var conflict = new ClaimConflict(spec.name(), updated, unavailable, false, false);
             abandoned = Optional.of(conflict.missingSettings());
             newCas =
                     spec.can(Capability.ISSUE_CERTIFICATES) && conflict.lacks(SettingsVersion::cas);
         } else if (evidence.unknownSuccessor() && !leaked) {
             abandoned = Optional.of("an unknown key claims to have replaced the signing key");
         }
+
+        var weakenings = new ArrayList<>(weakensState);
+        weakenings.addAll(SpecDiff.weakenedPolicies(known, spec));
+        weakenings.addAll(evidence.signed().weakenings(spec));
         return new TakeoverPlan(
                 spec.name(),
                 SpecDiff.between(known, spec),
+                SpecDiff.oncePerField(weakenings),
                 spec.backup().recipients(),
                 spec.backup().escrow(),
                 evidence.notCompared(),

@@ -20,10 +20,12 @@ import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.DnsLabel;
 import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
@@ -41,6 +43,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -348,6 +351,24 @@ public record RestoreService(
         };
     }
 
+    /// Returns what a new cluster weakens if it continues the repository of its predecessor, whose
+    /// backups it then prunes.
+    public List<SpecDiff.Change> weakenings(Plan planned) throws IOException {
+        Optional<ManagedSpec> spec = planned.preview().inputs().spec();
+        Optional<VerifyingKey> key = scope.trustedKey();
+        if (spec.isEmpty() || key.isEmpty() || !spec.get().name().equals(scope.name())) {
+            return List.of();
+        }
+
+        var found = new ArrayList<SpecDiff.Change>();
+        planned.preview()
+                .inputs()
+                .source()
+                .ifPresent(source -> found.addAll(SpecDiff.weakenedPolicies(source, spec.get())));
+        found.addAll(scope.repository().claims(key.get(), "").settings().weakenings(spec.get()));
+        return SpecDiff.oncePerField(found);
+    }
+
     private RestoreResult restoreCluster(
             Plan planned,
             NewCluster destination,
@@ -359,7 +380,7 @@ public record RestoreService(
         var plan = planned.preview().inputs().plan();
         var time = new PhaseClock(clock);
         var binaries = installer.binaries(plan.options().version(), progress);
-        try (var cluster = prepare(planned, destination, progress);
+        try (var cluster = prepare(planned, destination, caller, progress);
                 var _ = progress.resumable();
                 var transfer = progress.transfer()) {
             var report =
@@ -390,7 +411,8 @@ public record RestoreService(
 
     /// Chooses local ports again and stores them under one lock, because another cluster may have
     /// taken them since the plan was made.
-    private Cluster prepare(Plan planned, NewCluster destination, ProgressListener progress)
+    private Cluster prepare(
+            Plan planned, NewCluster destination, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         var plan = planned.preview().inputs().plan();
         try (var _ = clusters.managerState().lockPorts()) {
@@ -408,8 +430,14 @@ public record RestoreService(
                                         .local(spec.version())
                                         .hosts());
             }
-            return clusters.registry()
-                    .prepare(spec, Restorer.origin(plan), destination.caDirectory());
+            Cluster cluster =
+                    clusters.registry()
+                            .prepare(spec, Restorer.origin(plan), destination.caDirectory());
+            if (!caller.confirmation().isEmpty()) {
+                // The first backup compares the spec with that of the predecessor.
+                cluster.write(cluster.spec(), caller.confirmation());
+            }
+            return cluster;
         }
     }
 

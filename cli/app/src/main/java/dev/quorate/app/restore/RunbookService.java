@@ -58,7 +58,7 @@ public record RunbookService(Clusters clusters, Repositories repositories, Insta
             var backups = backups(cluster, store, key);
             var facts =
                     new RunbookFacts(
-                            cluster.spec(),
+                            cluster.spec().withRecipients(cluster.recipients()),
                             members,
                             cluster.knownMembers(),
                             clusters.managerState().root(),

@@ -150,7 +150,7 @@ public record SnapshotFileService(
             throws IOException, InterruptedException {
         var cluster = scope.requireOwnership();
         var signer = cluster.pki().signer();
-        var recipients = new AgeRecipients(cluster.spec().backup().recipients());
+        AgeRecipients recipients = scope.repository().recipients(cluster);
         recipients.check();
         BackupService.warnOfPlaintextUpload(scope, progress);
         // The lock keeps retention away until the backup is held.

@@ -35,6 +35,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.drill.RestoreReadiness;
@@ -270,6 +271,7 @@ public record FactReader(
         Optional<String> stateProblem = state.store().problem();
         Optional<Holder> operation =
                 stateProblem.isPresent() ? Optional.empty() : state.locks().holder(Role.OPERATION);
+        SettingsGate gate = state.settings();
         return new ClusterFacts.ManagerFacts(
                 daemonState,
                 daemon,
@@ -280,6 +282,8 @@ public record FactReader(
                 EndpointsHook.failure(spec, state),
                 stateProblem,
                 state.claims().compare(view),
-                state.claims().unknownSuccessor());
+                state.claims().unknownSuccessor(),
+                new ClusterFacts.SettingsFacts(
+                        gate.unconfirmed(spec), gate.recipients(spec), gate.onlyRestores()));
     }
 }

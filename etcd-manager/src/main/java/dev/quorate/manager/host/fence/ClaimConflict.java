@@ -15,8 +15,13 @@ import java.util.function.Function;
 ///
 /// @param tokens those that the manager does not admit; at least one
 /// @param hasEscrow whether the spec has escrow recipients
+/// @param keepsRecipients whether the spec names no recipients, and those of the tokens apply
 public record ClaimConflict(
-        String cluster, ClaimRecord own, List<ObservedToken> tokens, boolean hasEscrow) {
+        String cluster,
+        ClaimRecord own,
+        List<ObservedToken> tokens,
+        boolean hasEscrow,
+        boolean keepsRecipients) {
     public ClaimConflict {
         tokens = List.copyOf(tokens);
     }
@@ -32,7 +37,7 @@ public record ClaimConflict(
 
     /// Returns whether a new backup would be readable by a retired recipient, or not be encrypted.
     public boolean stopsBackups() {
-        return lacks(SettingsVersion::recipients);
+        return lacks(SettingsVersion::recipients) && !keepsRecipients;
     }
 
     public boolean lacks(Function<SettingsVersion, String> part) {
@@ -54,7 +59,7 @@ public record ClaimConflict(
         if (lacks(SettingsVersion::cas)) {
             parts.add("CAs");
         }
-        if (stopsBackups()) {
+        if (lacks(SettingsVersion::recipients)) {
             parts.add("recipients");
         }
         long theirs = newest().token().settings().number();

@@ -10,10 +10,20 @@ import java.util.stream.Stream;
 ///
 /// @param versions oldest first, and never empty. Any lower number counts as an ancestor
 /// @param digest of the files that the last version stands for
-/// @param inherits whether the state was made from a spec file and a signing key, and has yet to
-///   learn its token from the store
 public record ClaimRecord(
-        int format, Claim claim, List<SettingsVersion> versions, String digest, boolean inherits) {
+        int format, Claim claim, List<SettingsVersion> versions, String digest, Role role) {
+
+    /// Says where a state gets its token.
+    public enum Role {
+        /// The state derives the token from its settings.
+        MANAGER,
+        /// The state was made from a spec file and a signing key, and has yet to learn its token
+        /// from the store.
+        NEW_MANAGER,
+        /// The state has no token of its own, and always uses the manager's.
+        RESTORE_ONLY
+    }
+
     public static final ClaimRecord NONE =
             new ClaimRecord(Claim.FIRST, List.of(SettingsVersion.NONE), "");
 
@@ -30,7 +40,7 @@ public record ClaimRecord(
     }
 
     public ClaimRecord(Claim claim, List<SettingsVersion> versions, String digest) {
-        this(1, claim, versions, digest, false);
+        this(1, claim, versions, digest, Role.MANAGER);
     }
 
     public SettingsVersion settings() {
@@ -80,7 +90,7 @@ public record ClaimRecord(
                 claim,
                 Stream.concat(versions.stream(), Stream.of(next)).toList(),
                 nextDigest,
-                inherits);
+                role);
     }
 
     /// Returns the assignments that precede `claim.sh`.

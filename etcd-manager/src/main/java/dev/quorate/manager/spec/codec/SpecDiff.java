@@ -1,5 +1,7 @@
 package dev.quorate.manager.spec.codec;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
@@ -22,6 +24,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -30,6 +33,13 @@ import java.util.stream.Collectors;
 public final class SpecDiff {
     /// Enough slots to cover a week of an hourly schedule.
     private static final int SLOTS = 200;
+
+    /// These say where the members and the backups are. Two machines may differ in them, and no
+    /// backup is deleted or exposed because of them.
+    private static final Set<String> NOT_POLICIES =
+            Set.of("members", "replacement.automatic", "backup.store", "backup.s3.endpoint");
+
+    private static final String UNKNOWN = "unknown";
 
     private SpecDiff() {}
 
@@ -41,6 +51,44 @@ public final class SpecDiff {
     /// @param weakens whether the cluster or its backups are less protected afterwards
     public record Change(
             String field, Optional<String> before, Optional<String> after, boolean weakens) {
+
+        /// Returns the field and both values, as in `backup.retention.window 365d -> 14d`.
+        public String summary() {
+            return "%s %s -> %s".formatted(field, before.orElse("none"), after.orElse("none"));
+        }
+
+        /// Returns what a spec file needs to keep the earlier value.
+        public String settingBefore() {
+            // Only `enabled: false` is ever added and weakens protection.
+            return setting(before.orElse("true"));
+        }
+
+        /// Returns what a spec file needs to state the new value.
+        public String settingAfter() {
+            return after.map(this::setting).orElse("`%s: false`".formatted(sectionSwitch()));
+        }
+
+        private String setting(String value) {
+            if (field.endsWith(".recipients")) {
+                return "`%s: [%s]`".formatted(field, value);
+            }
+            return (field.endsWith(".cron") ? "`%s: \"%s\"`" : "`%s: %s`").formatted(field, value);
+        }
+
+        /// Returns the field that turns off the section of this field.
+        public String sectionSwitch() {
+            return field.substring(0, field.lastIndexOf('.') + 1) + "enabled";
+        }
+
+        @JsonIgnore
+        public boolean isFromUnknown() {
+            return before.equals(Optional.of(UNKNOWN));
+        }
+
+        public boolean concernsEncryption() {
+            return field.equals("backup.encryption.recipients");
+        }
+
         @Override
         public String toString() {
             String sign = "~";
@@ -77,15 +125,74 @@ public final class SpecDiff {
         return changes;
     }
 
-    private static Map<String, String> fields(ClusterSpec spec, ClusterSpec other) {
+    /// Returns the differences that leave the cluster or its backups less protected.
+    public static List<Change> weakenings(ClusterSpec before, ClusterSpec after) {
+        return between(before, after).stream().filter(Change::weakens).toList();
+    }
+
+    /// Returns the [#weakenings] of the backups, the objectives and the drills, wherever the
+    /// primary store is.
+    public static List<Change> weakenedPolicies(ClusterSpec before, ClusterSpec after) {
+        if (!policiesDiffer(before, after)) {
+            return List.of();
+        }
+        return weakenings(before, after).stream()
+                .filter(change -> !NOT_POLICIES.contains(change.field()))
+                .toList();
+    }
+
+    /// Returns whether the policies differ in more than the address of the primary store.
+    public static boolean policiesDiffer(ClusterSpec first, ClusterSpec second) {
+        return !withoutStore(first).policies().equals(withoutStore(second).policies());
+    }
+
+    private static ClusterSpec withoutStore(ClusterSpec spec) {
+        return spec.withStores(Optional.empty(), spec.backup().secondary());
+    }
+
+    /// Returns each field of a spec's retention as a weakening of an unknown value.
+    public static List<Change> fromUnknownRetention(ClusterSpec spec) {
+        return fields(spec, spec).entrySet().stream()
+                .filter(field -> field.getKey().startsWith("backup.retention."))
+                .map(field ->
+                        new Change(
+                                field.getKey(),
+                                Optional.of(UNKNOWN),
+                                Optional.of(field.getValue()),
+                                true))
+                .toList();
+    }
+
+    /// Keeps the first change of each field.
+    public static List<Change> oncePerField(List<Change> changes) {
+        var byField = new LinkedHashMap<String, Change>();
+        changes.forEach(change -> byField.putIfAbsent(change.field(), change));
+        return List.copyOf(byField.values());
+    }
+
+    /// Returns the paths below `spec` to which a valid spec file gives a value. `enabled` counts
+    /// only if it is false.
+    public static Set<String> writtenFields(String yaml) {
+        Map<String, String> fields = fields(yaml);
+        fields.entrySet()
+                .removeIf(field ->
+                        field.getValue().isEmpty()
+                                || (field.getKey().endsWith(".enabled")
+                                        && !field.getValue().equals("false")));
+        return fields.keySet();
+    }
+
+    private static Map<String, String> fields(String yaml) {
         var fields = new LinkedHashMap<String, String>();
-        flatten(
-                "",
-                YamlDocument.read(SpecWriter.yaml(spec), new ProblemCollector("")).orElseThrow(),
-                fields);
+        flatten("", YamlDocument.read(yaml, new ProblemCollector("")).orElseThrow(), fields);
         fields.keySet().removeIf(name -> !name.startsWith(".spec."));
         var result = new LinkedHashMap<String, String>();
         fields.forEach((name, value) -> result.put(name.substring(".spec.".length()), value));
+        return result;
+    }
+
+    private static Map<String, String> fields(ClusterSpec spec, ClusterSpec other) {
+        Map<String, String> result = fields(SpecWriter.yaml(spec));
         for (var host : spec.accessibleHosts()) {
             if (other.accessibleHosts().stream()
                     .noneMatch(same -> same.name().equals(host.name()))) {

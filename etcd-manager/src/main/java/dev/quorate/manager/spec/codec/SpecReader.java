@@ -24,6 +24,8 @@ import java.util.function.Function;
 /// text, the text must be plain YAML, and the field values must be valid and consistent. No names
 /// are resolved and no directories are opened. [SpecFormat] declares the keys.
 public final class SpecReader {
+    private static final Path UNUSED_STORE = Path.of("/unused");
+
     private final Path defaultStore;
     private final Optional<FlagNames> knownFlags;
     private final Optional<ClusterSpec> current;
@@ -54,7 +56,7 @@ public final class SpecReader {
         var text =
                 "{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata: {name: a}, spec:"
                         + " {members: 1, hosts: [{name: a, address: 192.0.2.1}]}}";
-        return new SpecReader(Path.of("/unused")).readStored("", text).orThrow().requireManaged();
+        return new SpecReader(UNUSED_STORE).readStored("", text).orThrow().requireManaged();
     }
 
     /// Returns a reader that also rejects unknown etcd flags.
@@ -96,6 +98,13 @@ public final class SpecReader {
     /// Reads the text of a spec that [SpecWriter] wrote.
     public SpecResult readStored(String fileName, String text) {
         return read(fileName, text, SpecOrigin.STORED);
+    }
+
+    /// Reads a spec that is only compared, and may come from another machine. Returns empty if it
+    /// is invalid.
+    public static Optional<ClusterSpec> readPublished(String text) {
+        SpecResult result = new SpecReader(UNUSED_STORE).readStored("", text);
+        return result instanceof SpecResult.Valid(var spec) ? Optional.of(spec) : Optional.empty();
     }
 
     public SpecResult read(String fileName, String text, SpecOrigin origin) {

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.manager.host.fence.Claim;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.host.fence.ClaimRecord.Role;
 import dev.quorate.manager.host.fence.Claimant;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
@@ -88,6 +89,10 @@ public record ClaimState(StoredClusterState state) implements Claimant {
     }
 
     private ClaimRecord withChangedSettings(ClaimRecord record) throws ClosedByInterruptException {
+        if (record.role() == Role.RESTORE_ONLY) {
+            return record;
+        }
+
         var files = new SettingsFiles(state);
         try {
             String digest = files.digest();
@@ -138,7 +143,7 @@ public record ClaimState(StoredClusterState state) implements Claimant {
 
     /// Compares with these and all earlier tokens, and keeps those that contradict this manager.
     public Optional<ClaimConflict> compare(List<ObservedToken> observed) throws IOException {
-        if (!observed.isEmpty() && recorded().inherits() && writable()) {
+        if (!observed.isEmpty() && recorded().role() != Role.MANAGER && writable()) {
             inherit(
                     observed.stream()
                             .map(ObservedToken::token)
@@ -174,8 +179,13 @@ public record ClaimState(StoredClusterState state) implements Claimant {
 
     private ClaimConflict conflictWith(ClaimRecord own, List<ObservedToken> newer)
             throws IOException {
-        boolean hasEscrow = !new SettingsFiles(state).spec().backup().escrow().isEmpty();
-        return new ClaimConflict(state.name(), own, newer, hasEscrow);
+        ClusterSpec spec = new SettingsFiles(state).spec();
+        boolean hasEscrow = !spec.backup().escrow().isEmpty();
+        boolean keepsRecipients = true;
+        for (ObservedToken seen : newer) {
+            keepsRecipients &= state.settings().hasRecipientsOf(seen.token(), spec);
+        }
+        return new ClaimConflict(state.name(), own, newer, hasEscrow, keepsRecipients);
     }
 
     /// Returns the newest such token of each source.
@@ -197,7 +207,11 @@ public record ClaimState(StoredClusterState state) implements Claimant {
     public void raise(List<ObservedToken> observed, RandomGenerator random, String machine)
             throws IOException {
         try (var _ = lock()) {
-            ClaimRecord own = withChangedSettings(recorded());
+            // A state that has only restored gets settings of its own here.
+            ClaimRecord before = recorded();
+            ClaimRecord own =
+                    withChangedSettings(
+                            new ClaimRecord(before.claim(), before.versions(), before.digest()));
             List<FencingToken> tokens =
                     Stream.concat(
                                     Stream.of(own.token()),
@@ -229,15 +243,23 @@ public record ClaimState(StoredClusterState state) implements Claimant {
         }
     }
 
-    /// Makes a new state continue with the first token that it finds, as a restarted pod must.
-    public void inheritNextToken() throws IOException {
-        file().write(new ClaimRecord(1, Claim.FIRST, List.of(SettingsVersion.NONE), "", true));
+    /// Makes a new state continue with the token that it finds, as a restarted pod must.
+    public void inheritNextToken(Role role) throws IOException {
+        file().write(new ClaimRecord(1, Claim.FIRST, List.of(SettingsVersion.NONE), "", role));
     }
 
     private void inherit(FencingToken token) throws IOException {
         try (var _ = lock()) {
             ClaimRecord own = withChangedSettings(recorded());
-            if (own.inherits()) {
+            if (own.role() == Role.RESTORE_ONLY && !own.admits(token)) {
+                file().write(
+                                new ClaimRecord(
+                                        1,
+                                        token.claim(),
+                                        List.of(token.settings()),
+                                        "",
+                                        own.role()));
+            } else if (own.role() == Role.NEW_MANAGER) {
                 // Paths differ between machines, so only other recipients make this spec a new
                 // version.
                 boolean sameRecipients =

@@ -42,11 +42,11 @@ record SettingsFiles(StoredClusterState state) {
                 spec.can(Capability.ISSUE_CERTIFICATES)
                         ? state.openPki().rotation().describeCas()
                         : "";
-        String recipients =
-                new TreeSet<>(spec.backup().recipients())
-                        + " "
-                        + new TreeSet<>(spec.backup().escrow());
-        return new SettingsVersion(number, id(origin), id(cas), id(recipients));
+        return new SettingsVersion(number, id(origin), id(cas), recipientsId(spec.backup()));
+    }
+
+    static String recipientsId(ClusterSpec.BackupSettings backup) {
+        return id(new TreeSet<>(backup.recipients()) + " " + new TreeSet<>(backup.escrow()));
     }
 
     private static String id(String text) {

@@ -15,7 +15,6 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.ClusterRecord;
@@ -55,7 +54,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     public static final String MANAGER = "manager.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredClusterState.class);
-    private static final String SPEC = "cluster.yaml";
+    static final String SPEC = "cluster.yaml";
     private static final String PKI = "pki";
     private static final String SNAPSHOT = "records/snapshot-of-";
     private static final String PASSWORD = "password";
@@ -134,9 +133,8 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
         return store.files(key(SPEC));
     }
 
-    public void write(ClusterSpec spec) throws IOException {
-        var yaml = SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8);
-        store.changeFiles(key(SPEC), () -> DurableFiles.replace(directory.resolve(SPEC), yaml));
+    public SettingsGate settings() {
+        return new SettingsGate(this);
     }
 
     private StateRecord<ClusterRecord> recordFile() {

@@ -28,6 +28,7 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -110,7 +111,13 @@ final class HistoryWorld implements Clock, Closeable {
                         ManagerState.open(state),
                         ClusterConnector.system(() -> Instant.EPOCH),
                         new Random(0));
-        try (var cluster = registry.adopt(spec, Map.of(), Optional.empty(), Optional.empty())) {
+        try (var cluster =
+                registry.adopt(
+                        spec,
+                        Map.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        SettingsConfirmation.NONE)) {
             return cluster.pki().signer();
         }
     }

@@ -19,6 +19,7 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.ReconcileStatus;
+import dev.quorate.manager.state.directory.UnconfirmedSettings;
 
 import java.time.Instant;
 import java.util.List;
@@ -110,7 +111,15 @@ public record ClusterFacts(
             Optional<EndpointsHook.Failed> hookFailure,
             Optional<String> stateProblem,
             Optional<ClaimConflict> conflict,
-            Optional<String> unknownSuccessor) {}
+            Optional<String> unknownSuccessor,
+            SettingsFacts settings) {}
+
+    /// @param recipients for whom new backups are encrypted, which may differ from the spec
+    /// @param onlyRestores whether this machine was registered only to restore the cluster
+    public record SettingsFacts(
+            Optional<UnconfirmedSettings> unconfirmed,
+            List<String> recipients,
+            boolean onlyRestores) {}
 
     /// The results of the checks that follow the probes of `cluster status`.
     ///

@@ -107,6 +107,7 @@ public record Condition(
         DAEMON_STOPPED("DaemonStopped", Type.AUTOMATION, Severity.DEGRADED),
         ARCHIVE_STALLED("ArchiveStalled", Type.PROTECTION, Severity.DEGRADED),
         BACKUP_OVERDUE("BackupOverdue", Type.PROTECTION, Severity.DEGRADED),
+        SETTINGS_UNCONFIRMED("SettingsUnconfirmed", Type.PROTECTION, Severity.DEGRADED),
         STATE_UNAVAILABLE("StateUnavailable", Type.AUTOMATION, Severity.WARNING),
         STORE_UNREACHABLE("StoreUnreachable", Type.PROTECTION, Severity.WARNING),
         OBJECTS_UNREADABLE("ObjectsUnreadable", Type.PROTECTION, Severity.WARNING),
@@ -134,6 +135,7 @@ public record Condition(
         DAEMON_NOT_RUNNING("DaemonNotRunning", Type.AUTOMATION, Severity.WARNING),
         ESCROW_MISSING("EscrowMissing", Type.PROTECTION, Severity.WARNING),
         V2_KEYS("V2Keys", Type.PROTECTION, Severity.WARNING),
+        RESTORE_ONLY("RestoreOnly", Type.AUTOMATION, Severity.INFO),
         REPAIR_PAUSED("RepairPaused", Type.AUTOMATION, Severity.INFO),
         MEMBER_IN_MAINTENANCE("MemberInMaintenance", Type.AUTOMATION, Severity.INFO);
 

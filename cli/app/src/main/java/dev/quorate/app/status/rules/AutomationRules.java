@@ -1,5 +1,6 @@
 package dev.quorate.app.status.rules;
 
+import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
@@ -10,6 +11,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.SettingsVersion;
+import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +24,7 @@ public final class AutomationRules {
             List.of(
                     Rule.single(AutomationRules::starved),
                     Rule.single(AutomationRules::noDaemon),
+                    Rule.single(AutomationRules::onlyRestores),
                     Rule.single(AutomationRules::state),
                     AutomationRules::failingJobs,
                     Rule.single(AutomationRules::paused),
@@ -72,7 +75,7 @@ public final class AutomationRules {
                         : "no scheduled backups or archiving";
         boolean archives = facts.spec().backup().archive().isPresent();
         DaemonState state = facts.manager().daemonState();
-        if (state == DaemonState.RUNNING) {
+        if (state == DaemonState.RUNNING || facts.manager().settings().onlyRestores()) {
             return Optional.empty();
         }
         if (state == DaemonState.UNRESPONSIVE) {
@@ -95,6 +98,26 @@ public final class AutomationRules {
         return Optional.of(
                 Condition.of(reason, "the daemon is not running: " + missing)
                         .withRemedy(facts.manager().startCommand()));
+    }
+
+    static Optional<Condition> onlyRestores(ClusterFacts facts) {
+        if (!facts.manager().settings().onlyRestores()) {
+            return Optional.empty();
+        }
+        if (facts.manager().daemonState() != DaemonState.RUNNING) {
+            return Optional.of(
+                    Condition.of(
+                            Reason.RESTORE_ONLY,
+                            "this machine only restores the cluster; the status on its manager"
+                                    + " shows whether backups work"));
+        }
+
+        // The operator may take this daemon for the manager.
+        OperatorException refusal = SettingsGate.notManager(facts.name());
+        return Optional.of(
+                Condition.of(Reason.RESTORE_ONLY, refusal.problem())
+                        .withSeverity(Condition.Severity.WARNING)
+                        .withRemedy(refusal.remedy()));
     }
 
     static Optional<Condition> state(ClusterFacts facts) {

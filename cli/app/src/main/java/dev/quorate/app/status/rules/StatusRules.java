@@ -89,7 +89,8 @@ public final class StatusRules {
         if (needsTls && CertificateRules.invalid(facts).isPresent()) {
             return Remedy.NONE;
         }
-        return RestoreSuggestion.rendererFor(facts.spec())
+        return RestoreSuggestion.rendererFor(
+                        facts.spec().withRecipients(facts.manager().settings().recipients()))
                 .render(condition.remedy().orElse(Remedy.NONE));
     }
 
@@ -132,7 +133,7 @@ public final class StatusRules {
                 facts.performance().map(PerformanceReport::performance),
                 new ClusterStatus.BackupTarget(
                         store.toString(),
-                        !facts.spec().backup().recipients().isEmpty(),
+                        !facts.manager().settings().recipients().isEmpty(),
                         protection.text()),
                 Obstacles.toRestore(facts, conditions)
                         .map(facts.backups()::withRestoreObstacle)

@@ -29,6 +29,7 @@ public final class StoreRules {
     static final List<Rule> ALL =
             List.of(
                     Rule.single(StoreRules::unknownSuccessor),
+                    Rule.single(StoreRules::unconfirmedSettings),
                     Rule.single(StoreRules::probe),
                     Rule.single(StoreRules::objectsMissing),
                     Rule.single(StoreRules::objectsUnreadable),
@@ -51,6 +52,15 @@ public final class StoreRules {
                 .map(error ->
                         Condition.of(Reason.UNKNOWN_SUCCESSOR, error.problem())
                                 .withRemedy(error.remedy()));
+    }
+
+    static Optional<Condition> unconfirmedSettings(ClusterFacts facts) {
+        return facts.manager()
+                .settings()
+                .unconfirmed()
+                .map(found ->
+                        Condition.of(Reason.SETTINGS_UNCONFIRMED, found.problem())
+                                .withRemedy(found.remedy()));
     }
 
     static Optional<Condition> probe(ClusterFacts facts) {
@@ -199,6 +209,9 @@ public final class StoreRules {
     }
 
     static Optional<Condition> escrowMissing(ClusterFacts facts) {
+        if (facts.manager().settings().onlyRestores()) {
+            return Optional.empty();
+        }
         if (EscrowService.missing(facts.spec())) {
             return Optional.of(
                     Condition.of(
@@ -214,7 +227,11 @@ public final class StoreRules {
     }
 
     static Optional<Condition> escrowOutdated(ClusterFacts facts) {
-        if (escrowMissing(facts).isPresent()) {
+        ClusterFacts.SettingsFacts settings = facts.manager().settings();
+        // Only a manager with confirmed settings uploads the escrow.
+        if (escrowMissing(facts).isPresent()
+                || settings.onlyRestores()
+                || settings.unconfirmed().isPresent()) {
             return Optional.empty();
         }
         ClusterFacts.EscrowFacts escrow = facts.store().escrow();

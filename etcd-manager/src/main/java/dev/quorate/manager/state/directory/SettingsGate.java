@@ -1,0 +1,450 @@
+package dev.quorate.manager.state.directory;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.StateRecord;
+import dev.quorate.manager.state.StateStamp;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/// Stores a cluster's spec, and releases its settings for upload. No other class does either, so
+/// protection is weakened only on purpose (ADR 14).
+///
+/// 1. A command shows the [#weakenings] of its spec, and [#store] refuses those that the operator
+///    has not confirmed.
+/// 2. A spec can still be weaker than the settings in force: the daemon's file omits a field, the
+///    stored file was edited, or the store was unreachable. Such a spec is [#unconfirmed].
+/// 3. Before a deletion or an upload of settings, [#compare] adds the repository's signed settings
+///    to those in force. An unconfirmed spec may then only add backups, for the [#recipients].
+public record SettingsGate(StoredClusterState state) {
+
+    /// Settings that may be uploaded. Only the gate creates them.
+    public static final class Released {
+        private final FencingToken token;
+        private final ClusterSpec spec;
+
+        private Released(FencingToken token, ClusterSpec spec) {
+            this.token = token;
+            this.spec = spec;
+        }
+
+        public FencingToken token() {
+            return token;
+        }
+
+        public ClusterSpec spec() {
+            return spec;
+        }
+
+        /// Returns the spec without hooks, whose arguments may be secret.
+        public String publicYaml() {
+            return SpecWriter.yaml(spec.withEndpointsHook(List.of()));
+        }
+    }
+
+    /// The result of a comparison with one store.
+    ///
+    /// @param settingsRefusal why the settings in that store must stay as they are
+    /// @param deletionRefusal why nothing there may be deleted
+    /// @param keptRecipients the recipients that new data must have instead of the spec's, if any
+    public record Comparison(
+            Optional<OperatorException> settingsRefusal,
+            Optional<OperatorException> deletionRefusal,
+            List<String> keptRecipients) {}
+
+    /// Returns what a spec would weaken, compared with the stored spec, even of a forgotten
+    /// cluster, and with the repository's settings as of the last [#compare].
+    public List<SpecDiff.Change> weakenings(ClusterSpec desired) throws IOException {
+        var found = new ArrayList<>(weakeningsOfStoredSpec(desired));
+        if (hasSpecInForce()) {
+            found.addAll(read().unconfirmed(desired));
+        }
+        return SpecDiff.oncePerField(found);
+    }
+
+    /// Returns the part of the [#weakenings] without whose confirmation a spec is not stored.
+    public List<SpecDiff.Change> weakeningsOfStoredSpec(ClusterSpec desired) throws IOException {
+        return specInForce().map(stored -> SpecDiff.weakenings(stored, desired)).orElse(List.of());
+    }
+
+    /// @throws OperatorException if the spec weakens the stored one beyond the confirmation
+    public void requireConfirmed(ClusterSpec desired, SettingsConfirmation confirmation)
+            throws IOException {
+        List<SpecDiff.Change> missing = confirmation.missingFrom(weakeningsOfStoredSpec(desired));
+        if (!missing.isEmpty()) {
+            throw ErrorCode.SETTINGS_UNCONFIRMED.error(
+                    UnconfirmedSettings.warning(state.name(), missing),
+                    "The spec is unchanged.",
+                    Subcommand.CLUSTER_APPLY
+                            .on(state.name())
+                            .with("-f", "SPEC")
+                            .comment("asks you to confirm the change"));
+        }
+    }
+
+    /// Replaces the stored spec.
+    ///
+    /// @throws OperatorException see [#requireConfirmed]
+    public void store(ClusterSpec desired, SettingsConfirmation confirmation) throws IOException {
+        try (var _ = lock()) {
+            requireConfirmed(desired, confirmation);
+            write(desired, confirmation, read().fromFile());
+        }
+    }
+
+    /// Stores the file of `daemon run --spec`. That command cannot ask, and must start. A weakening
+    /// that the file does not state therefore stays [#unconfirmed].
+    ///
+    /// @param written the result of [SpecDiff#writtenFields]
+    public void storeFile(ClusterSpec desired, Set<String> written) throws IOException {
+        try (var _ = lock()) {
+            write(desired, new SettingsConfirmation(written), true);
+        }
+    }
+
+    /// Puts back the spec from before a failed change of the members. The policies stay, because
+    /// they are already in force.
+    public void revert(ManagedSpec before) throws IOException {
+        try (var _ = lock()) {
+            ManagedSpec reverted = before.withPolicies(storedSpec().policies());
+            write(reverted, SettingsConfirmation.NONE, false);
+        }
+    }
+
+    /// Writes the record first. After a crash, it makes the old spec look edited, whereas a new
+    /// spec without its record would have lost the settings that it replaced.
+    private void write(ClusterSpec desired, SettingsConfirmation confirmation, boolean fromFile)
+            throws IOException {
+        file().write(read().accepting(specInForce(), desired, confirmation, fromFile));
+        byte[] yaml = SpecWriter.yaml(desired).getBytes(UTF_8);
+        String name = StoredClusterState.SPEC;
+        state.store()
+                .changeFiles(
+                        state.key(name),
+                        () -> DurableFiles.replace(state.directory().resolve(name), yaml));
+    }
+
+    /// Returns what the stored spec weakens without confirmation, as of the last [#compare].
+    ///
+    /// @param own the stored spec
+    public Optional<UnconfirmedSettings> unconfirmed(ClusterSpec own) throws IOException {
+        return unconfirmed(read(), own);
+    }
+
+    private Optional<UnconfirmedSettings> unconfirmed(SettingsInForce inForce, ClusterSpec own)
+            throws IOException {
+        List<SpecDiff.Change> changes = inForce.unconfirmed(own);
+        if (changes.isEmpty() || onlyRestores()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new UnconfirmedSettings(
+                        state.name(), changes, keptRecipients(inForce, own), inForce.fromFile()));
+    }
+
+    /// Returns the recipients of new backups, as of the last [#compare]; empty for plain text.
+    ///
+    /// @param own the stored spec
+    public List<String> recipients(ClusterSpec own) throws IOException {
+        List<String> kept = keptRecipients(read(), own);
+        return kept.isEmpty() ? own.backup().recipients() : kept;
+    }
+
+    /// Returns whether the [#recipients] depend on the repository. A manager's own recipients
+    /// always apply, so that a leaked signing key cannot replace them.
+    public boolean mayKeepRecipients(ClusterSpec own) throws IOException {
+        return own.backup().recipients().isEmpty() || onlyRestores();
+    }
+
+    private List<String> keptRecipients(SettingsInForce inForce, ClusterSpec own)
+            throws IOException {
+        if (onlyRestores()) {
+            return inForce.signedSpec().map(spec -> spec.backup().recipients()).orElse(List.of());
+        }
+        return own.backup().recipients().isEmpty() ? inForce.droppedRecipients(own) : List.of();
+    }
+
+    /// Returns whether a state that lacks newer settings still encrypts only for the recipients in
+    /// them.
+    ///
+    /// @param newer a token that names those recipients
+    boolean hasRecipientsOf(FencingToken newer, ClusterSpec own) throws IOException {
+        SettingsInForce inForce = read();
+        List<String> kept = keptRecipients(inForce, own);
+        return !kept.isEmpty()
+                && inForce.signedSpec()
+                        .map(ClusterSpec::backup)
+                        .filter(signed -> signed.recipients().equals(kept))
+                        .filter(signed -> signed.escrow().containsAll(own.backup().escrow()))
+                        .map(SettingsFiles::recipientsId)
+                        .equals(Optional.of(newer.settings().recipients()));
+    }
+
+    /// Compares the stored spec with the settings that were just read from a store. Those of the
+    /// configured store join the settings in force.
+    ///
+    /// @param configured whether this is the store in the spec
+    public Comparison compare(SignedSettings signed, boolean configured) throws IOException {
+        ClusterSpec own = storedSpec();
+        SettingsInForce inForce = configured ? join(signed, own) : read();
+        Optional<OperatorException> refusal = refusal(inForce, own);
+
+        Optional<OperatorException> settingsRefusal = refusal;
+        if (configured && refusal.isEmpty()) {
+            continueFrom(signed, own);
+        } else if (!configured) {
+            // A copy of signed settings weakens nothing, whatever this spec says.
+            settingsRefusal = refusalInOtherStore(signed, inForce, own);
+        }
+
+        Optional<OperatorException> deletionRefusal = refusal.isEmpty() ? settingsRefusal : refusal;
+        if (deletionRefusal.isEmpty() && signed.unreadable()) {
+            deletionRefusal = Optional.of(unreadable(configured));
+        }
+        return new Comparison(settingsRefusal, deletionRefusal, keptRecipients(inForce, own));
+    }
+
+    /// Returns why this state may only add backups, as of the last [#compare].
+    public Optional<OperatorException> refusal() throws IOException {
+        return refusal(read(), storedSpec());
+    }
+
+    private Optional<OperatorException> refusal(SettingsInForce inForce, ClusterSpec own)
+            throws IOException {
+        if (onlyRestores()) {
+            return Optional.of(notManager(state.name()));
+        }
+        return unconfirmed(inForce, own).map(UnconfirmedSettings::error);
+    }
+
+    private SettingsInForce join(SignedSettings signed, ClusterSpec own) throws IOException {
+        SettingsInForce known = read();
+        SettingsInForce joined = joined(known, signed, own);
+        if (joined.equals(known) || !writable()) {
+            return joined;
+        }
+        try (var _ = lock()) {
+            SettingsInForce latest = joined(read(), signed, storedSpec());
+            file().write(latest);
+            return latest;
+        }
+    }
+
+    private SettingsInForce joined(SettingsInForce known, SignedSettings signed, ClusterSpec own)
+            throws IOException {
+        // A state that has matched the store before knows the settings that the store has lost.
+        boolean firstContact = state.claims().published().isEmpty();
+        boolean unknown = signed.unreadable() && firstContact;
+        if (isSuperseded(signed, true) || (signed.newest().isEmpty() && !firstContact)) {
+            return known.withRepository(known.signed(), false);
+        }
+
+        Optional<ClusterSpec> spec = signed.spec(own);
+        if (spec.isEmpty()) {
+            return known.withRepository(known.signed(), unknown);
+        }
+        if (!onlyRestores() && SpecDiff.weakenedPolicies(spec.get(), own).isEmpty()) {
+            return known.withRepository(Optional.empty(), unknown);
+        }
+        var found = new SettingsInForce.Signed(SpecWriter.yaml(spec.get()), signingKey());
+        return known.withRepository(Optional.of(found), unknown);
+    }
+
+    /// Returns whether this state has already published a successor of the settings.
+    private boolean isSuperseded(SignedSettings signed, boolean configured) throws IOException {
+        Optional<FencingToken> published = state.claims().published();
+        if (published.isEmpty() || signed.newest().isEmpty()) {
+            return false;
+        }
+        SignedSettings.Version version = signed.newest().get();
+        if (!version.uid().equals(state.record().uid()) || version.token().isEmpty()) {
+            // The configured store has had the same settings of the predecessor.
+            return !configured;
+        }
+        FencingToken token = version.token().get();
+        return FencingToken.ORDER.compare(token, published.get()) < 0
+                && state.claims().recorded().descendsFrom(token.settings());
+    }
+
+    /// A new pod has inherited the store's token. If its spec has other policies, they need a new
+    /// version, so that the daemon publishes them and the old pod stops pruning.
+    private void continueFrom(SignedSettings signed, ClusterSpec own) throws IOException {
+        ClaimState claims = state.claims();
+        Optional<SignedSettings.Version> version = signed.newest();
+        Optional<FencingToken> token = version.flatMap(SignedSettings.Version::token);
+        ClaimRecord record = claims.current();
+        if (token.isEmpty()
+                || !version.orElseThrow().uid().equals(state.record().uid())
+                || !record.descendsFrom(token.get().settings())
+                || claims.published().isPresent()
+                || !writable()) {
+            return;
+        }
+
+        if (token.get().equals(record.token())
+                && SpecDiff.policiesDiffer(version.orElseThrow().spec(), own)) {
+            claims.advance();
+        }
+        claims.recordPublished(token.get());
+    }
+
+    private Optional<OperatorException> refusalInOtherStore(
+            SignedSettings signed, SettingsInForce inForce, ClusterSpec own) throws IOException {
+        if (signed.newest().isEmpty() || isSuperseded(signed, false)) {
+            return Optional.empty();
+        }
+        List<SpecDiff.Change> weakened =
+                inForce.confirmation()
+                        .missingFrom(SpecDiff.weakenedPolicies(signed.newest().get().spec(), own));
+        if (weakened.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                ErrorCode.SETTINGS_UNCONFIRMED.error(
+                        "this store has newer settings than the configured one, so "
+                                + UnconfirmedSettings.warning(state.name(), weakened),
+                        "The backups are unchanged.",
+                        Subcommand.CLUSTER_APPLY
+                                .on(state.name())
+                                .with("-f", "SPEC")
+                                .comment("with the earlier values")));
+    }
+
+    private OperatorException unreadable(boolean configured) {
+        Subcommand repair = configured ? Subcommand.BACKUP_NOW : Subcommand.BACKUP_COPY;
+        return ErrorCode.SETTINGS_UNCONFIRMED.error(
+                "the signed settings of cluster \"%s\" in the store are missing, damaged or not trusted, so Quorate prunes nothing"
+                        .formatted(state.name()),
+                "The backups are unchanged.",
+                repair.on(state.name()).comment("stores the settings again"));
+    }
+
+    /// Explains why a machine that only restores cannot do a manager's work.
+    public static OperatorException notManager(String cluster) {
+        return ErrorCode.RESTORE_ONLY.error(
+                "this machine only restores cluster \"%s\", so it prunes nothing and publishes no settings"
+                        .formatted(cluster),
+                "The backups are unchanged.",
+                Remedy.check("use the cluster's manager, such as the daemon's pod")
+                        .or(
+                                Subcommand.CLUSTER_TAKE_OVER
+                                        .on(cluster)
+                                        .comment("manage it from here, if that manager is gone")));
+    }
+
+    /// Compares with the settings that were just read from a store, and releases the own ones.
+    /// Returns empty if they must not be uploaded there.
+    public Optional<Released> release(SignedSettings signed, boolean configured)
+            throws IOException {
+        if (compare(signed, configured).settingsRefusal().isPresent()) {
+            return Optional.empty();
+        }
+
+        // The token comes first, so that the spec is never older.
+        FencingToken token = state.claims().current().token();
+        ClusterSpec own = storedSpec();
+        if (refusal(read(), own).isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Released(token, own));
+    }
+
+    /// Records that the configured store has the settings. Their confirmations are then used up.
+    public void recordPublished(Released settings) throws IOException {
+        state.claims().recordPublished(settings.token());
+        SettingsInForce known = read();
+        if (known.equals(known.published(settings.spec()))) {
+            return;
+        }
+        try (var _ = lock()) {
+            if (storedSpec().equals(settings.spec())) {
+                file().write(read().published(settings.spec()));
+            }
+        }
+    }
+
+    /// Returns the token for a new backup. A token that the store's settings never reach would make
+    /// every other manager look outdated.
+    public Optional<FencingToken> backupToken() throws IOException {
+        if (state.claims().published().isEmpty() || refusal().isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(state.claims().current().token());
+    }
+
+    /// Returns stamps that change with everything on this side of a comparison.
+    public List<StateStamp> stamp() throws IOException {
+        return List.of(
+                state.specStamp(), file().stamp(), state.store().stamp(state.key(ClaimState.FILE)));
+    }
+
+    /// Returns whether this machine was registered only to restore the cluster.
+    public boolean onlyRestores() throws IOException {
+        return state.claims().recorded().role() == ClaimRecord.Role.RESTORE_ONLY;
+    }
+
+    /// A cluster that is being created has nothing to protect yet.
+    private boolean hasSpecInForce() throws IOException {
+        return state.exists()
+                && state.record().state() != ClusterRecord.State.BOOTSTRAPPING
+                && !onlyRestores();
+    }
+
+    /// Returns empty for a damaged file. The record then still has its last version.
+    private Optional<ClusterSpec> specInForce() throws IOException {
+        if (!hasSpecInForce()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(storedSpec());
+        } catch (OperatorException _) {
+            return read().acceptedSpec();
+        }
+    }
+
+    private ClusterSpec storedSpec() throws IOException {
+        return new SettingsFiles(state).spec();
+    }
+
+    /// A damaged record counts as none. The comparison with the store still applies.
+    private SettingsInForce read() throws IOException {
+        SettingsInForce known = file().readIfValid().orElse(SettingsInForce.NONE);
+        if (known.signed().isPresent() && !known.signed().get().trustedBy().equals(signingKey())) {
+            return known.withRepository(Optional.empty(), known.unreadable());
+        }
+        return known;
+    }
+
+    private String signingKey() throws IOException {
+        return state.openPki().signer().verifyingKey().toBase64();
+    }
+
+    private StateRecord<SettingsInForce> file() {
+        return state.record("settings-in-force.json", SettingsInForce.class);
+    }
+
+    private Closeable lock() throws IOException {
+        return state.store().mutex(state.key("records/settings.lock"));
+    }
+
+    private boolean writable() {
+        return state.store().problem().isEmpty() && state.writable();
+    }
+}
