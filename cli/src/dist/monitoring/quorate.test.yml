@@ -180,6 +180,20 @@ tests:
               summary: "This daemon may no longer be the manager of cluster bad."
               description: "Run: quorate cluster status -c bad"
               runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#stateoutdated"
+  - name: QuorateSettingsUnconfirmed
+    interval: 1m
+    input_series:
+      - {series: 'quorate_cluster_condition{cluster="bad", reason="SettingsUnconfirmed", severity="degraded"}', values: 1x20}
+      - {series: 'quorate_cluster_condition{cluster="good", reason="SettingsUnconfirmed", severity="degraded"}', values: 0+0x20}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: QuorateSettingsUnconfirmed
+        exp_alerts:
+          - exp_labels: {cluster: bad, reason: SettingsUnconfirmed, severity: warning}
+            exp_annotations:
+              summary: "The spec of cluster bad weakens its protection without confirmation, so nothing is pruned."
+              description: "Run: quorate cluster status -c bad"
+              runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#settingsunconfirmed"
   - name: QuorateManagerStarved
     interval: 1m
     input_series:

@@ -92,6 +92,14 @@ groups:
           summary: "This daemon may no longer be the manager of cluster {{ $labels.cluster }}."
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#{{ $labels.reason | toLower }}"
+      - alert: QuorateSettingsUnconfirmed
+        expr: quorate_cluster_condition{reason="SettingsUnconfirmed"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The spec of cluster {{ $labels.cluster }} weakens its protection without confirmation, so nothing is pruned."
+          description: "Run: quorate cluster status -c {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#settingsunconfirmed"
       - alert: QuorateManagerStarved
         expr: quorate_cluster_condition{reason="ManagerStarved"} == 1
         for: 1m

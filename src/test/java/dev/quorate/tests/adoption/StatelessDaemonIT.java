@@ -4,8 +4,15 @@ import static dev.quorate.tests.adoption.AdoptedCluster.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.backup.store.BackupStore;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.tests.fixture.AgeKeys;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.EtcdTestBinaries;
 import dev.quorate.tests.fixture.ExternalEtcd;
@@ -85,6 +92,69 @@ class StatelessDaemonIT {
             assertThat(runs()).isEmpty();
             assertThat(log(second)).anyMatch(line -> line.contains(fingerprint));
             assertThat(log(first)).noneMatch(line -> line.startsWith("condition began"));
+        }
+    }
+
+    @Test
+    void fileThatOmitsSettingsWeakensNothing() throws Exception {
+        try (var etcd = startEtcd()) {
+            writeSpec(etcd, "    retention: {window: 200d}\n" + encryption());
+            var first = quorate.start(daemon());
+            await("the first backup", this::backups, backups -> !backups.isEmpty());
+            lose(first);
+
+            writeSpec(etcd, "");
+            var second = quorate.start(daemon());
+            await(
+                    "the values to write",
+                    this::status,
+                    text ->
+                            text.contains("`backup.retention.window: 14d`")
+                                    && text.contains("`backup.encryption.enabled: false`"));
+            awaitArchived(put(etcd));
+            quorate.run("backup", "now", "-c", "prod", "--wait").expect(3);
+            quorate.run("backup", "prune", "-c", "prod", "--yes").expectRefusal(6, "200d -> 14d");
+            assertOnlyEncryptedData();
+            lose(second);
+
+            writeSpec(etcd, "    retention: {window: 14d}\n" + encryption());
+            quorate.start(daemon());
+            await(
+                    "the new settings",
+                    () -> Files.readString(store.resolve("prod/claim.json")),
+                    text -> text.contains("window: 14d"));
+            quorate.succeed("backup", "prune", "-c", "prod", "--yes", "--wait");
+        }
+    }
+
+    @Test
+    void machineThatOnlyRestoresLeavesTheDaemonInCharge() throws Exception {
+        try (var etcd = startEtcd()) {
+            writeSpec(etcd, encryption());
+            quorate.start(daemon());
+            await("the first backup", this::backups, backups -> !backups.isEmpty());
+            Path claim = store.resolve("prod/claim.json");
+            String settings = Files.readString(claim);
+
+            writeSpec(etcd, "");
+            var laptop = new InProcessCli(directory.resolve("laptop"), InstantSource.system());
+            laptop.succeed(
+                    "cluster", "adopt", "-f", path("prod.yaml"), "--signing-key", path("key.pem"));
+            put(etcd);
+            laptop.succeed("backup", "now", "-c", "prod");
+            laptop.run("backup", "prune", "-c", "prod", "--yes").expectRefusal(6, "only restores");
+
+            assertThat(laptop.run("cluster", "status", "-c", "prod", "-o", "json").out())
+                    .contains("RestoreOnly")
+                    .doesNotContain("daemon install");
+            assertThat(laptop.succeed("cluster", "take-over", "-c", "prod", "--dry-run").err())
+                    .contains(
+                            "this weakens the protection of cluster \"prod\":"
+                                    + " backup.encryption.recipients");
+            assertThat(claim).hasContent(settings);
+            quorate.succeed("backup", "now", "-c", "prod", "--wait");
+            awaitArchived(put(etcd));
+            assertOnlyEncryptedData();
         }
     }
 
@@ -251,6 +321,30 @@ class StatelessDaemonIT {
         mount(directory.resolve("key.pem"));
         adopt().expectRefusal(2, "key.pem", "quorate certs signing-key --out FILE");
         assertThat(quorate.stateRoot().resolve("clusters")).doesNotExist();
+    }
+
+    private String encryption() throws IOException {
+        Path identity = directory.resolve("identity.txt");
+        if (!Files.exists(identity)) {
+            AgeKeys.generate(identity);
+        }
+        return "    encryption: {recipients: [%s]}".formatted(AgeKeys.recipientOf(identity));
+    }
+
+    private void assertOnlyEncryptedData() throws IOException {
+        assertThat(backups())
+                .hasSizeGreaterThan(1)
+                .allMatch(backup -> backup.at("/encryption/recipients").size() == 1);
+        try (BackupStore opened = Stores.open(new StoreAddress.Directory(store))) {
+            VerifyingKey key = SigningKey.loadGiven(directory.resolve("key.pem")).verifyingKey();
+            assertThat(BackupRepository.open(opened, "prod").log(key).catalog().segments())
+                    .isNotEmpty()
+                    .allMatch(entry -> entry.segment().encryption().isPresent());
+        }
+    }
+
+    private String status() {
+        return quorate.run("cluster", "status", "-c", "prod", "-o", "json").out();
     }
 
     private CommandRun adopt() {

@@ -139,6 +139,18 @@ class ArchitectureTest {
                     VerifyingKey.accepts: SignatureStatus VerifyingKey
                     # Only takeovers in format 1 and the local spool need no endorsement.
                     (Signing|Verifying)Key.succeeding: ClusterPki SigningKey Spool Successions
+                    # Only SettingsGate stores a spec or creates settings for upload. The others print or compare a spec, or change other files.
+                    SpecWriter.yaml: InheritedSettings Relocation Runbook SettingsGate SettingsInForce SpecDiff SpecLoader
+                    (File|Etcd)?StateStore.changeFiles: ChainKeys ControlPlaneRebuild EscrowArchive HostTrust ManagerRecovery SettingsGate StateContent StoredClusterState
+                    Released.<init>: SettingsGate
+                    (StoreClaims.publish|Escrow.update): BackupRepository
+                    BackupRepository.claim: SnapshotBackup
+                    SettingsGate.storeFile: ClusterRegistry
+                    SettingsGate.revert: RolloutRun
+                    # A confirmation comes from a prompt or from the daemon's file. The demo has no backups yet.
+                    SettingsConfirmation.(of|<init>): DemoCommand SettingsConfirmation SettingsGate SettingsInForce Terminal
+                    # New snapshots and segments take their recipients from the gate.
+                    AgeRecipients.<init>: AgeIdentities AgeRecipients ArchivedState BackupRepository ChainKeys ControlPlaneFiles Escrow
                     # The resolver gives every time to TimeEvidence. The others only print it.
                     Time.at: RestorePointResolver RestoreOptions RestoreTarget
                     """)

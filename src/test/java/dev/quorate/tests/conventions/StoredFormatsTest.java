@@ -56,6 +56,7 @@ class StoredFormatsTest {
                     "manager.host.fence.ClaimRecord",
                     "manager.state.directory.ClaimState$NewerTokens",
                     "manager.state.directory.ClaimState$Published",
+                    "manager.state.directory.SettingsInForce",
                     "manager.node.NodeRecords",
                     "manager.observe.data.DataCheck",
                     "manager.observe.KnownMembers",

@@ -112,6 +112,30 @@ class SpecFileIT {
     }
 
     @Test
+    void successorThatShortensTheRetentionNeedsTheClusterName() throws IOException {
+        String spec =
+                """
+                apiVersion: quorate.dev/v1
+                kind: EtcdCluster
+                metadata: {name: heir}
+                spec: {members: 1, hosts: [{name: a, local: true}], backup: {retention: {window: %s}}}
+                """;
+        QUORATE.succeed("cluster", "create", "-f", file(spec.formatted("200d")), "--yes");
+        QUORATE.succeed("backup", "now", "-c", "heir");
+        QUORATE.succeed("cluster", "destroy", "-c", "heir", "--confirm", "heir");
+        String restore = "restore run -c heir --latest --as heir -f " + file(spec.formatted("2d"));
+
+        QUORATE.run((restore + " --yes").split(" "))
+                .expectRefusal(
+                        7,
+                        "this weakens the protection of cluster \"heir\": backup.retention.window"
+                                + " 200d -> 2d");
+        QUORATE.succeed((restore + " --confirm heir").split(" "));
+
+        QUORATE.succeed("backup", "prune", "-c", "heir", "--yes");
+    }
+
+    @Test
     void removingEncryptionIsShownAndNeedsTheClusterName() throws IOException {
         var stored = cluster.directory().resolve("cluster.yaml");
         var plain = file(PLAIN);

@@ -308,7 +308,8 @@ class UpgradeIT {
     @Test
     void rollsBackInvalidFlagAndResumesKilledChangeOfFlags() throws Exception {
         var cluster = quorate.create("flags", 3, OLD);
-        var plain = storedSpec(cluster);
+        // The longer retention outlasts the rollback of the flags.
+        var plain = storedSpec(cluster).replace("keep: 7", "keep: 9");
         var invalid = withFlag(plain, "max-request-bytes: many");
         var valid = withFlag(plain, "max-request-bytes: 2000000");
         apply(cluster, plain.replace(OLD, NEW))

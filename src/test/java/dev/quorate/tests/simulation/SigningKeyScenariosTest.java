@@ -407,7 +407,7 @@ class SigningKeyScenariosTest {
 
     /// Returns a time of the file system that is later than all its files. The model has its own
     /// clock.
-    private static Instant storeTime(Story story) throws IOException {
+    static Instant storeTime(Story story) throws IOException {
         Instant start = Instant.now();
         Instant written;
         do {

@@ -105,6 +105,13 @@ public final class Clusters {
         return stateRoot();
     }
 
+    /// Returns whether a cluster's new backups are encrypted.
+    public boolean encryptsBackups(String name) throws IOException {
+        try (Cluster cluster = open(name)) {
+            return !cluster.recipients().isEmpty();
+        }
+    }
+
     public ClusterRegistry registry() throws IOException {
         Tls.prepare();
         return new ClusterRegistry(managerState(), connector, ids);

@@ -137,7 +137,7 @@ record AdoptionFlow(
                                 : service().planChange(cluster, file, terminal))
                         .withEscrow(escrow);
         var changes = SpecDiff.between(cluster.spec(), desired);
-        List<SpecDiff.Change> weakenings = cluster.state().settings().weakenings(desired);
+        List<SpecDiff.Change> weakenings = service().weakenings(cluster, desired);
         boolean unchanged = changes.isEmpty() && weakenings.isEmpty();
         PlanView.printChanges(terminal, cluster, cluster.spec(), desired);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());

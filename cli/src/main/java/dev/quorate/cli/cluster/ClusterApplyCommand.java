@@ -78,10 +78,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
             var plan = service.planApply(cluster, file, escrowKeys, terminal());
             if (change.dryRun) {
                 services().changes().tryNewStores(plan, /* dryRun= */ true, terminal());
-                terminal()
-                        .warnOfWeakening(
-                                cluster.name(),
-                                cluster.state().settings().weakenings(plan.desired()));
+                terminal().warnOfWeakening(cluster.name(), weakenings(plan));
             }
             try {
                 execute(override.applyTo(plan), prompt("Apply"), subject(cluster) + " reconciled");
@@ -106,16 +103,21 @@ public final class ClusterApplyCommand extends ChangeCommand {
         }
     }
 
-    /// Also asks about the weakenings that the stored spec has without confirmation.
     @Override
     protected SettingsConfirmation confirm(ChangePlan plan, Terminal.Prompt prompt)
             throws IOException {
-        Cluster cluster = plan.cluster();
-        List<SpecDiff.Change> weakenings = cluster.state().settings().weakenings(plan.desired());
+        List<SpecDiff.Change> weakenings = weakenings(plan);
         if (plan.isNoOp() && weakenings.isEmpty()) {
             return SettingsConfirmation.NONE;
         }
-        return terminal().confirmSettings(change, confirm, cluster.name(), weakenings, prompt);
+        return terminal()
+                .confirmSettings(change, confirm, plan.cluster().name(), weakenings, prompt);
+    }
+
+    /// A repair must not depend on confirming an earlier weakening. Only a file, or a run with
+    /// nothing else to do, asks about that.
+    private List<SpecDiff.Change> weakenings(ChangePlan plan) throws IOException {
+        return file != null || plan.isNoOp() ? plan.weakenings() : List.of();
     }
 
     /// Saves the writes of members that have outlived a restore, and returns whether nothing is

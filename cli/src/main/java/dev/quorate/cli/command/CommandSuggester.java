@@ -139,8 +139,8 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
 
     private boolean encrypted(String name) {
         var services = environment.services();
-        try (var cluster = services.clusters().open(name)) {
-            return !cluster.recipients().isEmpty();
+        try {
+            return services.clusters().encryptsBackups(name);
         } catch (OperatorException | IOException _) {
             // The suggested command asks for an identity if it needs one.
             return false;

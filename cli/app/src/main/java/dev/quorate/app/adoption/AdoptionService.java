@@ -847,6 +847,12 @@ public record AdoptionService(
         return desired;
     }
 
+    /// Returns what a spec from [#planChange] weakens.
+    public List<SpecDiff.Change> weakenings(Cluster cluster, ClusterSpec desired)
+            throws IOException {
+        return cluster.state().settings().weakenings(desired);
+    }
+
     private static ExternalSpec connection(ExternalSpec spec) {
         return spec.withHosts(List.of()).withLayout(NodeLayout.UNKNOWN);
     }

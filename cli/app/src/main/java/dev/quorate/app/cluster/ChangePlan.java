@@ -96,6 +96,12 @@ public record ChangePlan(
         return SpecDiff.between(current, desired);
     }
 
+    /// Returns what the desired spec weakens, including what the stored one has weakened without
+    /// confirmation.
+    public List<SpecDiff.Change> weakenings() throws IOException {
+        return cluster.state().settings().weakenings(desired);
+    }
+
     /// Returns whether the planner refuses the first step.
     public boolean isRefused() {
         return preview.steps().isEmpty() && preview.end() instanceof Refuse;

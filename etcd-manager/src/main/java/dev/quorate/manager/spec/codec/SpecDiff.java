@@ -52,7 +52,7 @@ public final class SpecDiff {
     public record Change(
             String field, Optional<String> before, Optional<String> after, boolean weakens) {
 
-        /// Returns the field and both values, as in `backup.retention.window 365d -> 14d`.
+        /// Returns the field and both values, as in `backup.retention.window 200d -> 14d`.
         public String summary() {
             return "%s %s -> %s".formatted(field, before.orElse("none"), after.orElse("none"));
         }

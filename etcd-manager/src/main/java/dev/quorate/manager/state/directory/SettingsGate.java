@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.host.fence.FencingToken;
@@ -25,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Stores a cluster's spec, and releases its settings for upload. No other class does either, so
-/// protection is weakened only on purpose (ADR 14).
+/// protection is weakened only on purpose (ADR 12).
 ///
 /// 1. A command shows the [#weakenings] of its spec, and [#store] refuses those that the operator
 ///    has not confirmed.
@@ -156,7 +157,11 @@ public record SettingsGate(StoredClusterState state) {
         }
         return Optional.of(
                 new UnconfirmedSettings(
-                        state.name(), changes, keptRecipients(inForce, own), inForce.fromFile()));
+                        state.name(),
+                        changes,
+                        keptRecipients(inForce, own),
+                        inForce.fromFile(),
+                        inForce.isOnlySigned(own)));
     }
 
     /// Returns the recipients of new backups, as of the last [#compare]; empty for plain text.
@@ -433,7 +438,7 @@ public record SettingsGate(StoredClusterState state) {
     }
 
     private String signingKey() throws IOException {
-        return state.openPki().signer().verifyingKey().toBase64();
+        return ClusterPki.open(state.pki()).signer().verifyingKey().toBase64();
     }
 
     private StateRecord<SettingsInForce> file() {

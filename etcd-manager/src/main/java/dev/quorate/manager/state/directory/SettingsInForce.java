@@ -49,6 +49,11 @@ record SettingsInForce(
         return SpecDiff.oncePerField(found);
     }
 
+    /// Returns whether only the repository's spec is more protective than a spec.
+    boolean isOnlySigned(ClusterSpec own) {
+        return withRepository(Optional.empty(), false).unconfirmed(own).isEmpty();
+    }
+
     /// Returns the recipients that a spec without any has dropped without confirmation.
     List<String> droppedRecipients(ClusterSpec own) {
         if (unconfirmed(own).stream().noneMatch(SpecDiff.Change::concernsEncryption)) {

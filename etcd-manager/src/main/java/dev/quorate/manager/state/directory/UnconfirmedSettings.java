@@ -15,11 +15,13 @@ import java.util.stream.Collectors;
 /// @param changes at least one
 /// @param keptRecipients the recipients that still apply, although the spec names none
 /// @param fromFile whether the spec is the file of `daemon run --spec`
+/// @param fromStore whether only the store attests to the earlier values
 public record UnconfirmedSettings(
         String cluster,
         List<SpecDiff.Change> changes,
         List<String> keptRecipients,
-        boolean fromFile) {
+        boolean fromFile,
+        boolean fromStore) {
 
     /// Returns the words with which every command announces a weakening.
     public static String warning(String cluster, List<SpecDiff.Change> weakenings) {
@@ -57,10 +59,19 @@ public record UnconfirmedSettings(
                             .on(cluster)
                             .with("-f", "SPEC")
                             .comment("keeps the protection, if the file has " + before);
-            confirm =
-                    Subcommand.CLUSTER_APPLY.on(cluster).comment("asks you to confirm the change");
+            confirm = Subcommand.CLUSTER_APPLY.on(cluster).comment("confirm the change");
         }
-        return known.isEmpty() ? confirm : keep.or(confirm);
+        if (known.isEmpty()) {
+            return confirm;
+        }
+        if (!fromStore) {
+            return keep.or(confirm);
+        }
+        return keep.or(confirm)
+                .then(
+                        Remedy.check(
+                                "if no operator has chosen the earlier values, the signing key has"
+                                        + " leaked; see docs/guide/leaked-key.md"));
     }
 
     private static Remedy inFile(String purpose, String settings) {

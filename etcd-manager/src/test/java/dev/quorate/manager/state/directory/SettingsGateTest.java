@@ -1,0 +1,318 @@
+package dev.quorate.manager.state.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.quorate.OperatorException;
+import dev.quorate.certs.ClusterPki;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.state.ClusterRecord;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+class SettingsGateTest {
+    private static final String KEY =
+            "age1zvkyg2lqzraa2lnjvqej32nkuu0ues2s82hzrye869xeexvn73equnujwj";
+    private static final String OTHER_KEY =
+            "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+    private static final String DEFAULTS = "backup: {store: 'file:///srv/one'}";
+    private static final String LONGER = backup("retention: {window: 200d}");
+    private static final String ENCRYPTED = backup("encryption: {recipients: [%s]}".formatted(KEY));
+    private static final String WINDOW = "backup.retention.window";
+    private static final SignedSettings UNREADABLE =
+            new SignedSettings(Optional.empty(), true, List.of(KEY));
+
+    @TempDir private Path root;
+    private int machines;
+
+    @Test
+    void refusesAWeakeningThatTheConfirmationLacks() throws IOException {
+        SettingsGate gate = manager(backup("retention: {window: 200d, keep: 30}"));
+        ClusterSpec weaker = spec(DEFAULTS);
+        var onlyTheFirst = SettingsConfirmation.of(gate.weakenings(weaker).subList(0, 1));
+
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() -> gate.store(weaker, onlyTheFirst))
+                .withMessageContaining(
+                        "this weakens the protection of cluster \"prod\": %s 200d -> 14d", WINDOW);
+        assertThat(gate.state().specFile()).content().contains("200d");
+    }
+
+    @Test
+    void comparesWithAForgottenCluster() throws IOException {
+        SettingsGate gate = manager(LONGER);
+        gate.state().write(gate.state().record().in(ClusterRecord.State.DESTROYED));
+
+        assertThat(gate.weakenings(spec(DEFAULTS)))
+                .extracting(SpecDiff.Change::field)
+                .containsExactly(WINDOW);
+    }
+
+    @Test
+    void confirmationOutlastsAnOutageOfTheStore() throws IOException {
+        SettingsGate gate = manager(LONGER);
+        SignedSettings store = publish(gate, SignedSettings.NONE);
+
+        confirm(gate, backup("retention: {window: 30d}"));
+        gate.store(spec(backup("retention: {window: 60d}")), SettingsConfirmation.NONE);
+
+        assertThat(gate.compare(store, true).deletionRefusal()).isEmpty();
+        assertThat(gate.release(store, true)).isPresent();
+    }
+
+    @Test
+    void confirmationEndsWithItsPublication() throws IOException {
+        SettingsGate gate = manager(LONGER);
+        SignedSettings old = publish(gate, SignedSettings.NONE);
+        confirm(gate, DEFAULTS);
+        SignedSettings current = publish(gate, old);
+
+        assertThat(gate.compare(old, true).deletionRefusal())
+                .as("settings that were put back")
+                .isEmpty();
+        assertThat(gate.compare(old, false).deletionRefusal())
+                .as("a secondary store that lags")
+                .isEmpty();
+        assertThat(gate.compare(withSpec(current, LONGER), true).deletionRefusal()).isPresent();
+    }
+
+    @Test
+    void editedFileStaysUnconfirmedThroughOtherChanges() throws IOException {
+        SettingsGate gate = manager(backup("retention: {window: 400d}"));
+        confirm(gate, LONGER);
+        Files.writeString(gate.state().specFile(), SpecWriter.yaml(spec(DEFAULTS)));
+        assertThat(unconfirmed(gate)).containsExactly(WINDOW);
+
+        gate.store(spec(backup("retention: {keep: 9}")), SettingsConfirmation.NONE);
+
+        assertThat(unconfirmed(gate)).containsExactly(WINDOW);
+        assertThat(gate.release(SignedSettings.NONE, true)).isEmpty();
+        assertThat(gate.release(SignedSettings.NONE, false)).isEmpty();
+        assertThat(gate.compare(SignedSettings.NONE, false).deletionRefusal()).isPresent();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '%',
+            textBlock =
+                    """
+                    backup: {store: 'file:///srv/one', retention: {window: 200d}} | backup.retention.window: 200d | backup.retention.window: 14d | backup: {store: 'file:///srv/one', retention: {window: 14d}}
+                    backup: {store: 'file:///srv/one', secondary: {store: 'file:///srv/two'}} | backup.secondary.store: file:///srv/two | backup.secondary.enabled: false | backup: {store: 'file:///srv/one', secondary: {enabled: false}}
+                    backup: {store: 'file:///srv/one', encryption: {recipients: [KEY]}} | backup.encryption.recipients: [KEY] | backup.encryption.enabled: false | backup: {store: 'file:///srv/one', encryption: {enabled: false}}
+                    backup: {store: 'file:///srv/one', escrow: {recipients: [KEY]}} | backup.escrow.recipients: [KEY] | backup.escrow.enabled: false | backup: {store: 'file:///srv/one', escrow: {enabled: false}}
+                    backup: {store: 'file:///srv/one', snapshots: {cron: '*/5 * * * *'}} | backup.snapshots.cron: "*/5 * * * *" | backup.snapshots.cron: "0 * * * *" | backup: {store: 'file:///srv/one', snapshots: {cron: '0 * * * *'}}
+                    objectives: {rpo: 1m} | objectives.rpo: 1m | objectives.enabled: false | objectives: {enabled: false}
+                    drills: {cron: '0 5 * * *'} | drills.cron: "0 5 * * *" | drills.enabled: false | drills: {enabled: false}
+                    """)
+    void fileConfirmsOnlyWhatItStates(String before, String toKeep, String toConfirm, String stated)
+            throws IOException {
+        SettingsGate kept = manager(before.replace("KEY", KEY));
+        SignedSettings store = publish(kept, SignedSettings.NONE);
+
+        for (SettingsGate gate : List.of(kept, pod(DEFAULTS, store))) {
+            storeFile(gate, DEFAULTS);
+            OperatorException refusal = gate.compare(store, true).deletionRefusal().orElseThrow();
+            assertThat(refusal.remedy().text())
+                    .contains(
+                            "`%s`".formatted(toKeep.replace("KEY", KEY)),
+                            "`%s`".formatted(toConfirm));
+            assertThat(gate.backupToken()).isEmpty();
+
+            storeFile(gate, stated);
+            assertThat(gate.compare(store, true).deletionRefusal()).isEmpty();
+        }
+    }
+
+    @Test
+    void omissionIsNotCoveredByAValueThatAnEarlierFileStated() throws IOException {
+        SettingsGate gate = manager(DEFAULTS);
+        storeFile(gate, LONGER);
+        storeFile(gate, DEFAULTS);
+        storeFile(gate, DEFAULTS);
+
+        assertThat(unconfirmed(gate)).containsExactly(WINDOW);
+    }
+
+    @Test
+    void newPodWithOtherPoliciesOutdatesTheOldOne() throws IOException {
+        SettingsGate old = manager(DEFAULTS);
+        SignedSettings first = publish(old, SignedSettings.NONE);
+
+        assertThat(token(publish(pod(DEFAULTS, first), first))).isEqualTo(token(first));
+        assertThat(old.state().claims().current().admits(token(publish(pod(LONGER, first), first))))
+                .isFalse();
+    }
+
+    @Test
+    void keepsTheSignedRecipientsOnlyIfTheSpecNamesNone() throws IOException {
+        SignedSettings store = publish(manager(ENCRYPTED), SignedSettings.NONE);
+
+        assertThat(recipients(pod(DEFAULTS, store), store)).containsExactly(KEY);
+        assertThat(recipients(pod(ENCRYPTED.replace(KEY, OTHER_KEY), store), store))
+                .containsExactly(OTHER_KEY);
+        assertThat(recipients(pod(backup("encryption: {enabled: false}"), store), store)).isEmpty();
+    }
+
+    @Test
+    void newSigningKeyDropsWhatTheOldOneHasSigned() throws IOException {
+        SettingsGate gate = manager(DEFAULTS);
+        SignedSettings forged = withSpec(publish(gate, SignedSettings.NONE), ENCRYPTED);
+        assertThat(recipients(gate, forged)).containsExactly(KEY);
+
+        ClusterPki.replaceSigner(gate.state().pki(), SigningKey.create());
+
+        assertThat(recipients(gate, UNREADABLE)).isEmpty();
+        assertThat(gate.release(UNREADABLE, true)).isPresent();
+    }
+
+    @Test
+    void managerReplacesItsUnreadableSettingsBeforeItPrunes() throws IOException {
+        SettingsGate gate = manager(ENCRYPTED);
+        publish(gate, SignedSettings.NONE);
+
+        SettingsGate.Comparison compared = gate.compare(UNREADABLE, true);
+
+        assertThat(compared.settingsRefusal()).isEmpty();
+        assertThat(compared.deletionRefusal().orElseThrow().remedy().text())
+                .contains("quorate backup now -c prod");
+    }
+
+    @Test
+    void newStateNeedsAConfirmationToReplaceUnreadableSettings() throws IOException {
+        SettingsGate gate = manager(DEFAULTS);
+
+        assertThat(gate.release(UNREADABLE, true)).isEmpty();
+        assertThat(recipients(gate, UNREADABLE)).containsExactly(KEY);
+        assertThat(unconfirmed(gate)).contains(WINDOW, "backup.retention.keep");
+
+        confirm(gate, ENCRYPTED);
+        assertThat(gate.release(UNREADABLE, true)).isPresent();
+    }
+
+    @Test
+    void machineThatOnlyRestoresFollowsTheManager() throws IOException {
+        SettingsGate manager = manager(ENCRYPTED);
+        SignedSettings first = publish(manager, SignedSettings.NONE);
+        SettingsGate laptop = manager(ENCRYPTED);
+        laptop.state().claims().inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
+        assertThat(observe(laptop, first)).isTrue();
+
+        confirm(manager, ENCRYPTED.replace(KEY, OTHER_KEY));
+        SignedSettings second = publish(manager, first);
+
+        assertThat(observe(laptop, second)).isTrue();
+        assertThat(laptop.state().claims().current().token()).isEqualTo(token(second));
+        assertThat(recipients(laptop, second)).containsExactly(OTHER_KEY);
+        assertThat(laptop.release(second, true)).isEmpty();
+        assertThat(laptop.release(SignedSettings.NONE, false)).isEmpty();
+        assertThat(laptop.compare(second, true).deletionRefusal()).isPresent();
+    }
+
+    private SettingsGate manager(String fields) throws IOException {
+        StoredClusterState state =
+                ManagerState.open(root.resolve("home-" + ++machines)).newCluster("prod");
+        ClusterPki.createSigner(state.pki());
+        state.settings().store(spec(fields), SettingsConfirmation.NONE);
+        state.write(
+                new ClusterRecord(
+                        ClusterRecord.FORMAT,
+                        "prod",
+                        "uid",
+                        "prod-1",
+                        Instant.EPOCH,
+                        ClusterRecord.State.ACTIVE,
+                        "",
+                        true));
+        return state.settings();
+    }
+
+    private SettingsGate pod(String fields, SignedSettings store) throws IOException {
+        SettingsGate gate = manager(fields);
+        storeFile(gate, fields);
+        gate.state().claims().inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
+        assertThat(observe(gate, store)).isTrue();
+        return gate;
+    }
+
+    /// Returns whether the state is current according to the store's token.
+    private static boolean observe(SettingsGate gate, SignedSettings store) throws IOException {
+        return gate.state()
+                .claims()
+                .compare(List.of(ObservedToken.inStore(token(store))))
+                .isEmpty();
+    }
+
+    private static void storeFile(SettingsGate gate, String fields) throws IOException {
+        gate.storeFile(spec(fields), SpecDiff.writtenFields(yaml(fields)));
+    }
+
+    private static void confirm(SettingsGate gate, String fields) throws IOException {
+        gate.store(spec(fields), SettingsConfirmation.of(gate.weakenings(spec(fields))));
+    }
+
+    private static SignedSettings publish(SettingsGate gate, SignedSettings store)
+            throws IOException {
+        SettingsGate.Released released = gate.release(store, true).orElseThrow();
+        gate.recordPublished(released);
+        return signed(released.token(), released.spec());
+    }
+
+    private static SignedSettings withSpec(SignedSettings store, String fields) {
+        return signed(token(store), spec(fields));
+    }
+
+    private static SignedSettings signed(FencingToken token, ClusterSpec spec) {
+        return new SignedSettings(
+                Optional.of(new SignedSettings.Version("uid", Optional.of(token), spec)),
+                false,
+                List.of());
+    }
+
+    private static FencingToken token(SignedSettings store) {
+        return store.newest().orElseThrow().token().orElseThrow();
+    }
+
+    private static List<String> recipients(SettingsGate gate, SignedSettings store)
+            throws IOException {
+        gate.compare(store, true);
+        return gate.recipients(new SettingsFiles(gate.state()).spec());
+    }
+
+    private static List<String> unconfirmed(SettingsGate gate) throws IOException {
+        return gate.unconfirmed(new SettingsFiles(gate.state()).spec()).stream()
+                .flatMap(found -> found.changes().stream())
+                .map(SpecDiff.Change::field)
+                .toList();
+    }
+
+    private static String backup(String fields) {
+        return "backup: {store: 'file:///srv/one', %s}".formatted(fields);
+    }
+
+    private static ClusterSpec spec(String fields) {
+        return SpecReader.readPublished(yaml(fields)).orElseThrow();
+    }
+
+    private static String yaml(String fields) {
+        return "{apiVersion: quorate.dev/v1, kind: EtcdCluster, metadata: {name: prod}, spec: {external: {endpoints: ['http://127.0.0.1:1']}, %s}}"
+                .formatted(fields);
+    }
+}
