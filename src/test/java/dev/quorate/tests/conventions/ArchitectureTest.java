@@ -150,7 +150,7 @@ class ArchitectureTest {
                     # A confirmation comes from a prompt or from the daemon's file. The demo has no backups yet.
                     SettingsConfirmation.(of|<init>): DemoCommand SettingsConfirmation SettingsGate SettingsInForce Terminal
                     # New snapshots and segments take their recipients from the gate.
-                    AgeRecipients.<init>: AgeIdentities AgeRecipients ArchivedState BackupRepository ChainKeys ControlPlaneFiles Escrow
+                    AgeRecipients.<init>: AgeIdentities AgeRecipients ArchivedState BackupRepository ChainKeys ControlPlaneFiles Escrow SnapshotFileService
                     # The resolver gives every time to TimeEvidence. The others only print it.
                     Time.at: RestorePointResolver RestoreOptions RestoreTarget
                     """)
