@@ -369,8 +369,6 @@ class AdoptionIT {
                             "quorate_cluster_has_quorum{cluster=\"prod\"} 1",
                             "quorate_member_healthy{cluster=\"prod\",member=\"m1\"} 1")
                     .doesNotContain("quorate_cluster_members_desired{");
-            quorate.run(adopt(etcd.adoptFlags(), store))
-                    .expectRefusal(6, "already adopted with different settings");
 
             quorate.succeed("cluster", "forget", "prod", "--yes");
 

@@ -29,7 +29,13 @@ final class AdoptionProgram {
         try {
             if (arguments[0].startsWith("--")) {
                 var options = CommandLine.populateCommand(new ConnectionOptions(), arguments);
-                var spec = options.resolve(Optional.empty(), Map.of(), Path.of("unused")).spec();
+                var spec =
+                        options.resolve(
+                                        Optional.empty(),
+                                        Map.of(),
+                                        Optional.empty(),
+                                        Path.of("unused"))
+                                .spec();
                 System.out.println(ConnectionCheck.run(spec, InstantSource.system()));
             } else {
                 System.out.println(new EtcdDiscovery(Path.of(arguments[0])).discover());

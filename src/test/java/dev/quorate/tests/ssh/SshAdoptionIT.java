@@ -49,6 +49,19 @@ class SshAdoptionIT {
             run(adopt + second.address()).expectRefusal(2, "is a multicast or broadcast address");
             assertThat(quorate.stateRoot().resolve("clusters/pg/cluster.yaml")).hasContent(spec);
 
+            // A node that has moved keeps its host, and then the SSH settings that the command
+            // omits.
+            String moved = first.address().replaceFirst("\\d+$", "200");
+            first.succeed(
+                    "ip address add %s/24 dev eth0; sed -i '/^ETCD_LISTEN_CLIENT_URLS=/s|//.*:|//0.0.0.0:|' /etc/default/etcd"
+                            .formatted(moved));
+            advertise(first, moved + ":12379");
+            run("host trust --yes --ssh ops@" + moved).expect(0);
+            run(adopt + moved).expect(0);
+            run("cluster adopt pg --yes --ssh " + moved).expect(0);
+            assertThat(quorate.stateRoot().resolve("clusters/pg/cluster.yaml"))
+                    .hasContent(spec.replace(first.address(), moved));
+
             // An adoption at another endpoint than the advertised one can be repeated.
             advertise(second, second.address() + ":12381");
             var direct =

@@ -75,6 +75,21 @@ public final class Stores {
         return completed;
     }
 
+    /// Completes an address from the command line. If it names the bucket of the stored address, on
+    /// the same server, it keeps every option that it omits.
+    public static StoreAddress updating(StoreAddress stored, StoreAddress given) {
+        if (stored instanceof StoreAddress.S3 before
+                && given instanceof StoreAddress.S3 after
+                && before.bucket().equals(after.bucket())) {
+            StoreAddress.Options options = before.options();
+            var completed = (StoreAddress.S3) complete(after.connectingAs(options), options);
+            if (completed.options().endpoint().equals(options.endpoint())) {
+                return completed.writingAs(options);
+            }
+        }
+        return complete(given);
+    }
+
     /// Names what another machine needs to read a store, besides its [#complete] address.
     public static List<String> prerequisites(StoreAddress address) {
         if (!(complete(address) instanceof StoreAddress.S3 s3)) {

@@ -7,6 +7,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.AdoptionService.Adopted;
 import dev.quorate.app.adoption.AdoptionService.Outcome;
+import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.RepairOptIn;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.EndorsementView;
@@ -38,13 +39,13 @@ record AdoptionFlow(
     /// @param confirm the value of `--confirm`, or null
     /// @param otherwise confirms an adoption that weakens nothing
     int adopt(
+            Baseline baseline,
             ClusterSpec spec,
             Map<Path, String> secrets,
-            AdoptionService.Trust trust,
             @Nullable String confirm,
             Terminal.Prompt otherwise)
             throws IOException, InterruptedException {
-        var plan = service().plan(spec, secrets, trust, terminal);
+        var plan = service().plan(baseline, spec, secrets, terminal);
         var found = plan.summary();
         terminal.note(
                 "Cluster    etcd %s, %s, %s, revision %d"
@@ -58,8 +59,9 @@ record AdoptionFlow(
             terminal.note("Repair     automatic, for lost or corrupt data");
         }
         plan.endorsement()
-                .ifPresent(
-                        objects -> EndorsementView.print(terminal, objects, trust.leakedSince()));
+                .ifPresent(objects ->
+                        EndorsementView.print(terminal, objects, baseline.trust().leakedSince()));
+        printChanges(plan);
         found.warnings()
                 .forEach(warning ->
                         Text.wrapped("warning: " + warning, "         ").forEach(terminal::note));
@@ -71,15 +73,15 @@ record AdoptionFlow(
                     format,
                     _ ->
                             terminal.data(
-                                    "Would adopt cluster \"%s\". Nothing was changed."
-                                            .formatted(spec.name())));
+                                    "Would %s cluster \"%s\". Nothing was changed."
+                                            .formatted(
+                                                    plan.updates() ? "update" : "adopt",
+                                                    spec.name())));
             return ExitCode.DONE;
         }
-
-        SettingsConfirmation confirmed =
-                terminal.confirmSettings(
-                        change, confirm, spec.name(), plan.weakenings(), otherwise);
-        var adopted = service().apply(plan, caller.confirming(confirmed), terminal);
+        SettingsConfirmation confirmed = confirm(plan, confirm, otherwise);
+        var adopted =
+                service().apply(plan, change.lockTimeout(), caller.confirming(confirmed), terminal);
         terminal.print(adopted, format, this::print);
         String purpose = "starts scheduled snapshots and continuous archiving";
         Remedy next =
@@ -91,6 +93,32 @@ record AdoptionFlow(
                                 .inContainer(Subcommand.DAEMON_RUN.run().comment(purpose));
         terminal.next(next.then(checkRestore(spec.name())));
         return adopted.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    private SettingsConfirmation confirm(
+            AdoptionService.Plan plan, @Nullable String given, Terminal.Prompt otherwise)
+            throws IOException {
+        String name = plan.spec().name();
+        if (plan.abandonedClusterId().isEmpty()) {
+            return terminal.confirmSettings(change, given, name, plan.weakenings(), otherwise);
+        }
+        String alternative = "To back up both clusters, adopt the new one under another name.";
+        return terminal.confirmWeakening(
+                name,
+                plan.weakenings(),
+                () -> terminal.confirmByName(change, given, name, alternative));
+    }
+
+    private void printChanges(AdoptionService.Plan plan) throws IOException {
+        PlanView.printChanges(terminal, plan.summary().changes());
+        Optional<ClusterSpec> stored = plan.baseline().stored();
+        if (stored.isPresent()) {
+            PlanView.noteStoreChange(
+                    terminal,
+                    plan.spec().name(),
+                    service().store(stored.get()),
+                    service().store(plan.spec()));
+        }
     }
 
     private AdoptionService service() {

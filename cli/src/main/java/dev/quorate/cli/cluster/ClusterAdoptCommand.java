@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
@@ -16,7 +17,6 @@ import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
@@ -54,8 +54,9 @@ import java.util.stream.Stream;
             "With -f and --signing-key, the command registers the cluster of `daemon run --spec` on"
                     + " another machine, only to restore it, even while etcd is down. That machine"
                     + " prunes nothing and changes no settings.",
-            "If the command is interrupted, run it again. For an adopted cluster, --ssh adds hosts"
-                    + " and copies renewed certificates."
+            "Run the command again to complete it or to change the cluster's settings. It updates"
+                + " what you pass and what it discovers, shows the difference, and keeps everything"
+                + " else. --ssh adds hosts and copies renewed certificates."
         },
         footer = {
             "  quorate cluster adopt -c prod --discover --store s3://etcd-backups",
@@ -86,7 +87,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     @Option(
             names = "--confirm",
             paramLabel = "NAME",
-            description = "Cluster name, to confirm settings that weaken protection.")
+            description =
+                    "Cluster name, to confirm settings that weaken protection, or endpoints of"
+                            + " another etcd cluster.")
     private @Nullable String confirm;
 
     @Mixin private ConnectionOptions connection;
@@ -98,7 +101,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     @Option(
             names = "--recipient",
             paramLabel = "AGE_KEY",
-            description = "Encrypt backups for this public key from age-keygen. Can be repeated.")
+            description =
+                    "Encrypt backups for this public key from age-keygen, instead of any earlier"
+                            + " ones. Can be repeated.")
     private List<String> recipients = List.of();
 
     @Option(
@@ -106,7 +111,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             paramLabel = "KIND",
             description =
                     "kubeadm, kubespray, k3s, rke2, debian, systemd or other. Selects how the"
-                            + " cluster is restored (default: as discovered, or other).")
+                            + " cluster is restored (default: as discovered, as before, or other).")
     private @Nullable String installation;
 
     @Option(
@@ -189,7 +194,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         } catch (IllegalArgumentException malformed) {
             throw usageError(String.valueOf(malformed.getMessage()));
         }
-        var address = store.addressForWriting(spec.commandLine());
+        var address = store.incompleteAddressForWriting(spec.commandLine());
         if (address.isEmpty() && !trust.fingerprints().isEmpty()) {
             throw usageError("--trust requires --store, the location of the existing backups");
         }
@@ -200,11 +205,14 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         }
         var escrowKeys = escrow.recipients(spec.commandLine());
         var service = services().adoption();
-        var nodes = new NodeDiscovery(clusters(), name);
+        var trusted = new AdoptionService.Trust(trust.fingerprints(), leakedSince);
+        Baseline baseline = service.baseline(name, address, trusted, terminal());
+        var nodes = new NodeDiscovery(clusters(), baseline);
         var resolved =
                 connection.resolve(
                         connection.discover(nodes, spec.commandLine()),
                         environment().variables(),
+                        baseline.connection(),
                         service.passwordFile(name));
         var found = resolved.spec();
         var kind =
@@ -225,15 +233,13 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                 .ifPresent(password ->
                         secrets.put(external.login().orElseThrow().passwordFile(), password));
         try {
-            ClusterSpec wanted = service.spec(name, external, address, keys).withEscrow(escrowKeys);
+            ClusterSpec wanted = baseline.with(external, keys, escrowKeys, repair);
+            String question =
+                    baseline.active()
+                            ? "Update cluster \"%s\" and take a backup"
+                            : "Adopt the cluster as \"%s\" and take a first backup";
             return flow().adopt(
-                            repair ? AdoptedSpec.withRepair(wanted, true) : wanted,
-                            secrets,
-                            new AdoptionService.Trust(trust.fingerprints(), leakedSince),
-                            confirm,
-                            prompt(
-                                    "Adopt the cluster as \"%s\" and take a first backup"
-                                            .formatted(name)));
+                            baseline, wanted, secrets, confirm, prompt(question.formatted(name)));
         } catch (OperatorException refused) {
             var takeover =
                     Remedy.repeat()

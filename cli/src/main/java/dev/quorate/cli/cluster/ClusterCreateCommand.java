@@ -2,7 +2,7 @@ package dev.quorate.cli.cluster;
 
 import dev.quorate.Remedy;
 import dev.quorate.Text;
-import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.cluster.ClusterCreator;
@@ -29,6 +29,7 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /// Implements `quorate cluster create`.
@@ -92,13 +93,10 @@ public final class ClusterCreateCommand extends ChangeCommand {
         var request = request(creator);
         var external = request.file().filter(read -> !read.can(Capability.PROVISION));
         if (external.isPresent()) {
+            Path file = Objects.requireNonNull(source.file);
+            Baseline baseline = services().adoption().baselineOf(external.get(), file, terminal);
             return new AdoptionFlow(services(), terminal, change, output.format, caller())
-                    .adopt(
-                            external.get(),
-                            Map.of(),
-                            AdoptionService.Trust.NONE,
-                            confirm,
-                            Terminal.Prompt.NONE);
+                    .adopt(baseline, external.get(), Map.of(), confirm, Terminal.Prompt.NONE);
         }
         var name = request.name();
         var plan = creator.plan(request, change.lockTimeout(), terminal);

@@ -13,6 +13,7 @@ import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -51,21 +52,33 @@ public final class PlanView {
                 });
     }
 
-    /// Prints the fields of a spec that change, if any.
+    /// Prints the fields of a spec that change, and what a change of the store means.
     public static void printChanges(
             Terminal terminal, Cluster cluster, ClusterSpec current, ClusterSpec desired) {
-        var changes = SpecDiff.between(current, desired);
+        printChanges(terminal, SpecDiff.between(current, desired));
+        noteStoreChange(
+                terminal,
+                cluster.name(),
+                cluster.backupStore(current),
+                cluster.backupStore(desired));
+    }
+
+    /// Prints the fields of a spec that change, if any.
+    public static void printChanges(Terminal terminal, List<SpecDiff.Change> changes) {
         if (!changes.isEmpty()) {
             terminal.note("Spec changes:");
             changes.forEach(change -> terminal.note("  " + Text.printable(change.toString())));
         }
-        var from = cluster.backupStore(current);
-        var to = cluster.backupStore(desired);
+    }
+
+    /// Prints the command that copies the backups, if the stores differ.
+    public static void noteStoreChange(
+            Terminal terminal, String cluster, StoreAddress from, StoreAddress to) {
         if (!from.identity().equals(to.identity())) {
             terminal.note(
                     "note:  older backups stay behind in %s; copy them after the change"
                             .formatted(from));
-            terminal.next(CopyService.command(cluster.name(), from, to));
+            terminal.next(CopyService.command(cluster, from, to));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.quorate.cli.option;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.NodeDiscovery;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.codec.SshFormat;
 
@@ -100,12 +101,13 @@ public final class ConnectionOptions {
         }
     }
 
-    /// Combines the options with discovery and the `ETCDCTL_*` variables.
+    /// Combines the options with discovery, the `ETCDCTL_*` variables and the earlier settings.
     ///
     /// @param savedPassword where the caller will save a password from the environment
     public ConnectionSettings.Resolved resolve(
             Optional<EtcdDiscovery.Found> found,
             Map<String, String> variables,
+            Optional<ExternalSpec> earlier,
             Path savedPassword) {
         var flags =
                 new ConnectionSettings.Flags(
@@ -116,6 +118,6 @@ public final class ConnectionOptions {
                         Optional.ofNullable(user),
                         Optional.ofNullable(passwordFile),
                         found);
-        return ConnectionSettings.resolve(flags, variables, savedPassword);
+        return ConnectionSettings.resolve(flags, variables, earlier, savedPassword);
     }
 }

@@ -113,7 +113,7 @@ public final class StoreOptions {
 
     /// Returns the address given with `--store`, or the spec's address with `--store-time`, if any.
     public Optional<StoreAddress> address(CommandLine commandLine) throws IOException {
-        var address = given(commandLine);
+        var address = given(commandLine).map(Stores::complete);
         if (address.isEmpty()
                 && time.isPresent()
                 && commandLine.getCommand() instanceof Configured configured) {
@@ -128,6 +128,11 @@ public final class StoreOptions {
 
     /// Returns the address given with `--store`, if any, for a command that writes to the store.
     public Optional<StoreAddress> addressForWriting(CommandLine commandLine) {
+        return incompleteAddressForWriting(commandLine).map(Stores::complete);
+    }
+
+    /// Like [#addressForWriting], for a caller that completes the address from a stored one.
+    public Optional<StoreAddress> incompleteAddressForWriting(CommandLine commandLine) {
         if (time.isPresent()) {
             throw new ParameterException(
                     commandLine, "--store-time is read-only, but this command writes to the store");
@@ -143,19 +148,18 @@ public final class StoreOptions {
             return Optional.empty();
         }
         return Optional.of(
-                        StoreAddress.parse(
-                                store,
-                                StoreAddress.Options.parse(
-                                                Optional.ofNullable(endpoint),
-                                                Optional.ofNullable(region),
-                                                pathStyle,
-                                                Optional.ofNullable(ca))
-                                        .with(
-                                                Optional.ofNullable(profile),
-                                                Optional.ofNullable(kmsKeyId),
-                                                Optional.ofNullable(storageClass))
-                                        .withSse(Optional.ofNullable(sse))))
-                .map(Stores::complete);
+                StoreAddress.parse(
+                        store,
+                        StoreAddress.Options.parse(
+                                        Optional.ofNullable(endpoint),
+                                        Optional.ofNullable(region),
+                                        pathStyle,
+                                        Optional.ofNullable(ca))
+                                .with(
+                                        Optional.ofNullable(profile),
+                                        Optional.ofNullable(kmsKeyId),
+                                        Optional.ofNullable(storageClass))
+                                .withSse(Optional.ofNullable(sse))));
     }
 
     /// Returns the given options as command-line arguments.

@@ -1,22 +1,29 @@
 package dev.quorate.cli.option;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.adoption.ConnectionSettings;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.ExternalSpec.Login;
+import dev.quorate.manager.spec.SshTarget;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import picocli.CommandLine;
 
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -33,7 +40,40 @@ class ConnectionOptionsTest {
     private static ConnectionSettings.Resolved resolve(
             Map<String, String> variables, String... arguments) {
         return CommandLine.populateCommand(new ConnectionOptions(), arguments)
-                .resolve(Optional.empty(), variables, SAVED);
+                .resolve(Optional.empty(), variables, Optional.empty(), SAVED);
+    }
+
+    private static ExternalSpec update(ExternalSpec earlier, String... arguments) {
+        return CommandLine.populateCommand(new ConnectionOptions(), arguments)
+                .resolve(Optional.empty(), Map.of(), Optional.of(earlier), SAVED)
+                .spec();
+    }
+
+    @Test
+    void changesOnlyTheGivenSettingsOfAnEarlierAdoption(@TempDir Path directory)
+            throws IOException {
+        Path file = Files.createFile(directory.resolve("credential"));
+        var earlier =
+                new ExternalSpec(
+                        List.of(URI.create("https://a:2379")),
+                        Optional.of(file),
+                        Optional.of(new ClientCertificate(file, file)),
+                        Optional.of(new Login("root", file)),
+                        ExternalSpec.Installation.KUBEADM,
+                        List.of(ExternalSpec.host("a", "a", Optional.of(SshTarget.of("a")))));
+
+        assertThat(update(earlier)).isEqualTo(earlier);
+        assertThat(update(earlier, "--user=root", "--endpoints=b:2379"))
+                .isEqualTo(earlier.withEndpoints(List.of(URI.create("https://b:2379"))));
+        assertThat(update(earlier, "--cacert=/ca", "--password-file=/password"))
+                .isEqualTo(
+                        earlier.withCredentials(
+                                Optional.of(Path.of("/ca")),
+                                earlier.client(),
+                                Optional.of(new Login("root", Path.of("/password")))));
+        assertThat(update(earlier, "--endpoints=http://a:2379").client()).isEmpty();
+        assertThatThrownBy(() -> update(earlier, "--user=other"))
+                .hasMessageContaining("no password was given for user other");
     }
 
     @Test

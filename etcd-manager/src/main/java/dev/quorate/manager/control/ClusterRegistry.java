@@ -10,9 +10,7 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.observe.KnownMembers;
-import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
@@ -312,8 +310,8 @@ public final class ClusterRegistry {
         }
     }
 
-    /// Registers an external cluster. If it was adopted before, it keeps its signing key and
-    /// continues its backups.
+    /// Registers an external cluster. If it was adopted before, it gets the new spec, keeps its
+    /// signing key, and continues its backups.
     ///
     /// @param secrets the credentials to store in the cluster's directory, by file
     /// @param successor the new key with which a repository is taken over; the cluster then starts
@@ -488,30 +486,19 @@ public final class ClusterRegistry {
         return adoptedBefore(name).isEmpty() ? Optional.empty() : spec(name);
     }
 
-    /// Returns whether a spec differs from the stored one at most in its layout, in its hosts and
-    /// in further endpoints for them.
-    private static boolean onlyAddsNodes(ClusterSpec stored, ClusterSpec spec) {
-        var before = stored.external().orElse(null);
-        var after = spec.external().orElse(null);
-        return before != null
-                && after != null
-                && (!after.hosts().isEmpty() || before.withLayout(after.layout()).equals(after))
-                && after.endpoints().containsAll(before.endpoints())
-                && spec.equals(
-                        new AdoptedSpec(
-                                stored.name(),
-                                new ExternalSpec(
-                                                after.endpoints(),
-                                                before.caFile(),
-                                                before.client(),
-                                                before.login(),
-                                                before.installation(),
-                                                after.hosts(),
-                                                Optional.empty(),
-                                                before.unit())
-                                        .completedBy(after),
-                                stored.policies(),
-                                stored.replacement()));
+    /// Returns the spec of the external cluster with this name, even if it was forgotten. The spec
+    /// of a forgotten cluster counts as missing if it is unreadable.
+    public Optional<ClusterSpec> lastAdoptedSpec(String name) throws IOException {
+        Optional<ClusterSpec> active = adoptedSpec(name);
+        if (active.isPresent() || adoptedBefore(name).isEmpty()) {
+            return active;
+        }
+        StoredClusterState state = managerState.clusterDirectory(name);
+        if (new SpecReader(managerState.store()).readStored(state.specFile())
+                instanceof SpecResult.Valid(var forgotten)) {
+            return Optional.of(state.onThisMachine(forgotten));
+        }
+        return Optional.empty();
     }
 
     /// Chooses the backup directory for an adoption that names no store: the one of an earlier
@@ -520,34 +507,21 @@ public final class ClusterRegistry {
         if (adoptedBefore(spec.name()).isEmpty()) {
             return withUnusedStore(spec);
         }
-        var stored =
-                new SpecReader(managerState.store())
-                        .readStored(managerState.clusterDirectory(spec.name()).specFile());
-        return stored instanceof SpecResult.Valid(var before)
-                ? keepingAssignedStore(spec, before)
-                : spec;
+        return lastAdoptedSpec(spec.name())
+                .map(before -> keepingAssignedStore(spec, before))
+                .orElse(spec);
     }
 
-    /// Checks that the name is unused. Repeating an adoption is allowed, so that an interrupted one
-    /// can be completed.
+    /// @throws OperatorException if a managed cluster has the name, or the spec is unsafe for a
+    ///   shared state
     public void requireAdoptable(ClusterSpec spec) throws IOException {
         managerState.sharing().requireSafe(spec);
-        if (managerState.cluster(spec.name()).isEmpty()
-                || spec(spec.name())
-                        .filter(stored -> !stored.equals(spec) && !onlyAddsNodes(stored, spec))
-                        .isEmpty()) {
-            return;
+        Optional<StoredClusterState> known = managerState.cluster(spec.name());
+        if (known.isPresent()
+                && !known.get().record().external()
+                && known.get().record().state() != State.DESTROYED) {
+            throw exists(spec.name());
         }
-        throw adoptedBefore(spec.name()).isEmpty()
-                ? exists(spec.name())
-                : ErrorCode.CLUSTER_EXISTS.error(
-                        "cluster \"%s\" is already adopted with different settings"
-                                .formatted(spec.name()),
-                        Subcommand.CLUSTER_FORGET
-                                .on(spec.name())
-                                .comment(
-                                        "keeps the backups; then adopt it again with the new"
-                                                + " settings"));
     }
 
     /// Returns a real path relative to a directory, or empty if it is outside.

@@ -113,6 +113,17 @@ public record ExternalSpec(
                 wanted, caFile, client, login, installation, hosts, statefulSet, unit, layout);
     }
 
+    public ExternalSpec withCredentials(
+            Optional<Path> ca, Optional<ClientCertificate> certificate, Optional<Login> user) {
+        return new ExternalSpec(
+                endpoints, ca, certificate, user, installation, hosts, statefulSet, unit, layout);
+    }
+
+    public ExternalSpec withStatefulSet(Optional<StatefulSetSpec> wanted) {
+        return new ExternalSpec(
+                endpoints, caFile, client, login, installation, hosts, wanted, unit, layout);
+    }
+
     /// @param service ignored unless systemd runs this installation
     public ExternalSpec withInstallation(Installation wanted, Optional<String> service) {
         return new ExternalSpec(
@@ -122,7 +133,7 @@ public record ExternalSpec(
                 login,
                 wanted,
                 hosts,
-                statefulSet,
+                wanted == Installation.STATEFULSET ? statefulSet : Optional.empty(),
                 wanted.usesSystemd() ? service : Optional.empty(),
                 layout);
     }
@@ -140,12 +151,15 @@ public record ExternalSpec(
         return Optional.of(new RancherServer(installation, layout));
     }
 
-    /// Takes the layout from a discovery, and also the installation and the unit unless they are
-    /// known.
+    /// Takes the layout from a discovery, the installation unless this one is more specific, and
+    /// the unit unless it is known.
     public ExternalSpec completedBy(ExternalSpec found) {
+        boolean lessSpecific =
+                found.installation == Installation.OTHER
+                        || (found.installation == Installation.SYSTEMD
+                                && installation.usesSystemd());
         return withInstallation(
-                        installation == Installation.OTHER ? found.installation : installation,
-                        unit.or(found::unit))
+                        lessSpecific ? installation : found.installation, unit.or(found::unit))
                 .withLayout(found.layout);
     }
 

@@ -30,6 +30,11 @@ public record SshTarget(
                 knownHosts.or(other::knownHosts));
     }
 
+    /// Returns a copy that names no file on this machine.
+    public SshTarget withoutFiles() {
+        return new SshTarget(host, port, user, Optional.empty(), Optional.empty());
+    }
+
     /// Returns the value of `--ssh` for these targets.
     public static String list(List<SshTarget> targets) {
         return targets.stream()

@@ -19,6 +19,12 @@ public record StatefulSetSpec(
         Optional<String> token,
         Optional<Path> kubeconfig,
         Optional<String> context) {
+    /// Returns a copy that uses the kubeconfig of whichever machine it is on.
+    public StatefulSetSpec withoutKubeconfig() {
+        return new StatefulSetSpec(
+                namespace, name, image, dataDir, walDir, token, Optional.empty(), Optional.empty());
+    }
+
     /// Returns `NAMESPACE/NAME`.
     public String label() {
         return namespace + "/" + name;

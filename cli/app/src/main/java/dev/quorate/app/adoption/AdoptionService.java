@@ -27,11 +27,13 @@ import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.FencedStore;
+import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.repository.Successions;
 import dev.quorate.backup.status.CurrentLineage;
@@ -64,11 +66,13 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ClaimState;
 import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,16 +90,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/// Starts, changes and stops the protection of external clusters. It never writes to etcd.
+/// Starts, changes and stops the protection of external clusters. It never writes to etcd. An
+/// adoption registers a running cluster for monitoring and backups, or updates its registration. If
+/// the store has backups from another manager, and the operator trusts their signing key, the
+/// adoption is a [Takeover]: it continues those backups under a new key. [#baseline] and [#plan]
+/// register nothing:
 ///
-/// An adoption registers a running cluster for monitoring and backups. If the store has backups
-/// from another manager, and the operator trusts their signing key, the adoption is a [Takeover]:
-/// it continues those backups under a new key.
-///
-/// [#plan] registers nothing:
-///
-/// 1. If the operator trusts a key, look for backups to take over, and inherit their settings.
-/// 2. Require that the name is unused or repeats an adoption, and has no unfinished restore.
+/// 1. Find the settings in force, in this state and in the repository ([Baseline]). The caller
+///    changes in them what was given or discovered.
+/// 2. Require that the name belongs to no managed cluster, and has no unfinished restore.
 /// 3. Connect to etcd with temporary copies of the credentials, and check the access.
 /// 4. Without a trusted key, refuse a store that has backups of this name from another manager.
 ///
@@ -128,6 +131,7 @@ public record AdoptionService(
     /// What the checks found out about a cluster.
     ///
     /// @param dbSize in bytes
+    /// @param changes the fields that differ from the settings in force; empty for a first adoption
     public record Summary(
             String name,
             String clusterId,
@@ -137,6 +141,7 @@ public record AdoptionService(
             long dbSize,
             String store,
             boolean encrypted,
+            List<SpecDiff.Change> changes,
             List<String> warnings) {}
 
     /// The existing backups that the operator trusts.
@@ -154,14 +159,27 @@ public record AdoptionService(
     /// An adoption that has passed its checks.
     ///
     /// @param secrets the credentials to save in the state directory, by file
-    /// @param endorsement what the new key of a takeover would endorse
+    /// @param abandonedClusterId the etcd cluster that would no longer be backed up, because the
+    ///   new endpoints belong to another one. The operator must confirm this by name.
     public record Plan(
             Summary summary,
+            Baseline baseline,
             ClusterSpec spec,
             Map<Path, String> secrets,
-            Trust trust,
-            Optional<EndorsementScan.Summary> endorsement,
-            List<SpecDiff.Change> weakenings) {
+            List<SpecDiff.Change> weakenings,
+            Optional<String> abandonedClusterId) {
+        /// Returns what the new key of a takeover would endorse.
+        public Optional<EndorsementScan.Summary> endorsement() {
+            return baseline.takeover().map(found -> found.successor().summary());
+        }
+
+        /// Returns whether the spec of a registered cluster changes, under the same signing key.
+        public boolean updates() {
+            return baseline.active()
+                    && baseline.takeover().isEmpty()
+                    && !summary.changes().isEmpty();
+        }
+
         @Override
         public String toString() {
             return summary.toString();
@@ -203,46 +221,101 @@ public record AdoptionService(
         return clusters.managerState().clusterDirectory(name).passwordFile();
     }
 
-    /// Returns the spec for command-line options, with the default schedules and retention. If
-    /// nodes were discovered, an adopted cluster keeps the settings that no option names.
-    public ClusterSpec spec(
-            String name,
-            ExternalSpec external,
-            Optional<StoreAddress> store,
-            List<String> recipients)
+    /// Finds the settings in force for a name. It reads the store only for a takeover or a
+    /// forgotten cluster.
+    ///
+    /// @param given the store on the command line, without the settings from the environment
+    /// @param trust fingerprints whose backups are continued under a new signing key
+    public Baseline baseline(
+            String name, Optional<StoreAddress> given, Trust trust, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ClusterRegistry registry = clusters.registry();
+        Optional<ClusterSpec> stored = registry.lastAdoptedSpec(name);
+        boolean active = registry.adoptedSpec(name).isPresent();
+        Optional<StoreAddress> store = stored.flatMap(spec -> spec.backup().store());
+        if (given.isPresent()) {
+            store = Optional.of(Stores.updating(store.orElse(given.get()), given.get()));
+        }
+        if (store.isEmpty()) {
+            return new Baseline(
+                    name, stored, active, Optional.empty(), store, trust, Optional.empty());
+        }
+        Optional<Takeover> takeover = Optional.empty();
+        if (!trust.isEmpty()) {
+            takeover = checkStore(name, store.get(), trust, progress);
+        }
+        Optional<ClusterSpec> signed = takeover.flatMap(Takeover::spec);
+        if (takeover.isEmpty() && !active && registry.adoptedBefore(name).isPresent()) {
+            signed = newerSignedSpec(name, store.get(), stored.isPresent(), progress);
+        }
+        if (store.get() instanceof StoreAddress.S3 bucket
+                && signed.flatMap(spec -> spec.backup().store()).orElse(null)
+                        instanceof StoreAddress.S3 earlier
+                && bucket.bucket().equals(earlier.bucket())) {
+            store = Optional.of(bucket.writingAs(earlier.options()));
+        }
+        return new Baseline(name, stored, active, signed, store, trust, takeover);
+    }
+
+    /// Like [#baseline], for a complete spec from a file.
+    ///
+    /// @throws OperatorException if the cluster is registered with other settings
+    public Baseline baselineOf(ClusterSpec spec, Path file, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ClusterRegistry registry = clusters.registry();
+        Optional<ClusterSpec> registered = registry.adoptedSpec(spec.name());
+        if (registered.isPresent() && !registered.get().equals(registry.withDefaultStore(spec))) {
+            throw ErrorCode.CLUSTER_EXISTS.error(
+                    "cluster \"%s\" is already adopted with different settings"
+                            .formatted(spec.name()),
+                    Subcommand.CLUSTER_APPLY
+                            .on(spec.name())
+                            .with("-f", file)
+                            .comment("shows the differences, and applies them"));
+        }
+        return baseline(spec.name(), spec.backup().store(), Trust.NONE, progress);
+    }
+
+    /// Returns the settings that another manager with the key of a forgotten cluster has published.
+    private Optional<ClusterSpec> newerSignedSpec(
+            String name, StoreAddress address, boolean hasOwnSpec, ProgressListener progress)
             throws IOException {
-        Optional<ClusterSpec> registered = clusters.registry().adoptedSpec(name);
-        boolean keepsSettings = registered.isPresent() && !external.hosts().isEmpty();
-        ClusterSpec settings = keepsSettings ? registered.get() : SpecReader.defaults();
-        var base =
-                new AdoptedSpec(
-                        name,
-                        external,
-                        settings.policies(),
-                        registered
-                                .map(ClusterSpec::replacement)
-                                .orElse(ClusterSpec.ReplacementSettings.OFF));
-        ClusterSpec spec = recipients.isEmpty() ? base : base.withRecipients(recipients);
-        return store.map(spec::withStore).orElse(spec);
+        StoredClusterState state = clusters.managerState().clusterDirectory(name);
+        try (var _ = progress.task("Reading the settings in the backup store");
+                BackupStore store = openStore(address)) {
+            Optional<StoreClaims.Stored> newest =
+                    BackupRepository.open(store, name)
+                            .claims(storedSigner(name).verifyingKey(), state.record().uid())
+                            .newestSpec();
+            if (newest.isEmpty()
+                    || (hasOwnSpec && state.claims().recorded().admits(newest.get().token()))) {
+                return Optional.empty();
+            }
+            return Takeover.readSigned(
+                    newest.get().spec(), new SpecReader(clusters.managerState().store()));
+        } catch (OperatorException problem) {
+            throw problem.withUnchanged(NOT_REGISTERED);
+        }
     }
 
     /// Checks the name, access to etcd, and that the store has no backups of another cluster with
     /// this name.
     ///
-    /// @param trust fingerprints whose backups are continued under a new signing key
+    /// @param secrets new credentials to save in the state directory, by file
     public Plan plan(
+            Baseline baseline,
             ClusterSpec requested,
             Map<Path, String> secrets,
-            Trust trust,
             ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterRegistry registry = clusters.registry();
-        Optional<Takeover> takeover = findTakeover(requested, trust, progress);
-        Optional<ClusterSpec> registered = registry.adoptedSpec(requested.name());
-        ClusterSpec spec = withInheritedSettings(registry, requested, takeover, registered, trust);
+        Trust trust = baseline.trust();
+        Optional<Takeover> takeover = baseline.takeover();
+        ClusterSpec spec = registry.withDefaultStore(requested);
         takeover.ifPresent(found -> found.requireEncryption(spec));
         RepairOptIn.requirePossible(spec);
-        requireUsableName(registry, beforeOptIn(spec), takeover.isPresent(), registered);
+        registry.requireAdoptable(beforeOptIn(spec));
+        registry.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
             etcd = connect(spec.requireExternal(), secrets);
@@ -250,7 +323,7 @@ public record AdoptionService(
         if (trust.isEmpty()) {
             checkStore(spec, trust, progress);
         }
-        List<String> warnings = warnings(spec, etcd, takeover);
+        List<String> warnings = warnings(spec, etcd, baseline);
         if (trust.leakedSince().isPresent() && takeover.isEmpty()) {
             warnings.add(
                     "--leaked-since has no effect, because this manager already owns the backups;"
@@ -260,17 +333,29 @@ public record AdoptionService(
                                     .with("--leaked-since", trust.leakedSince().get())
                                     .text());
         }
-        return new Plan(
-                summary(spec, etcd, warnings),
-                spec,
-                secrets,
-                trust,
-                takeover.map(found -> found.successor().summary()),
-                weakenings(beforeOptIn(spec), takeover));
+        Optional<String> abandoned = abandonedClusterId(baseline, spec, etcd);
+        abandoned.ifPresent(id ->
+                warnings.add(
+                        "the endpoints belong to another etcd cluster (ID %016x); the one that is backed up as \"%s\" (ID %s) gets no more backups, and retention deletes its existing ones in time"
+                                .formatted(etcd.clusterId(), spec.name(), id)));
+        var plan =
+                new Plan(
+                        summary(spec, etcd, baseline.changesTo(spec), warnings),
+                        baseline,
+                        spec,
+                        secrets,
+                        weakenings(beforeOptIn(spec), baseline),
+                        abandoned);
+        if (plan.updates()) {
+            try (Cluster cluster = clusters.open(spec.name())) {
+                new ClaimService(repositories.stores()).requireCurrent(cluster, progress);
+            }
+        }
+        return plan;
     }
 
     /// Compares with an earlier registration, even a forgotten one, and with the repository.
-    private List<SpecDiff.Change> weakenings(ClusterSpec spec, Optional<Takeover> takeover)
+    private List<SpecDiff.Change> weakenings(ClusterSpec spec, Baseline baseline)
             throws IOException {
         var found = new ArrayList<SpecDiff.Change>();
         if (clusters.registry().adoptedBefore(spec.name()).isPresent()) {
@@ -280,29 +365,42 @@ public record AdoptionService(
                             .settings()
                             .weakenings(spec));
         }
-        takeover.ifPresent(earlier -> found.addAll(earlier.signed().weakenings(spec)));
+        baseline.signed()
+                .ifPresent(signed -> found.addAll(SpecDiff.weakenedPolicies(signed, spec)));
+        baseline.takeover().ifPresent(earlier -> found.addAll(earlier.signed().weakenings(spec)));
         return SpecDiff.oncePerField(found);
     }
 
-    /// Registers the cluster, then takes and verifies a first backup. Repeating it is harmless.
-    public Adopted apply(Plan plan, Caller caller, ProgressListener progress)
+    /// A cluster that its owner has re-created at the same endpoints is not abandoned.
+    private Optional<String> abandonedClusterId(
+            Baseline baseline, ClusterSpec spec, ConnectionCheck.Result etcd) throws IOException {
+        List<URI> endpoints = spec.requireExternal().endpoints();
+        if (!baseline.active()
+                || endpoints.equals(baseline.connection().orElseThrow().endpoints())) {
+            return Optional.empty();
+        }
+        return CurrentLineage.read(clusters.managerState().clusterDirectory(spec.name()))
+                .map(last -> new LineageId(last.lineage()).clusterId())
+                .filter(id -> !id.equals("%016x".formatted(etcd.clusterId())));
+    }
+
+    /// Registers the cluster, then takes and verifies a backup. Repeating it is harmless, and a
+    /// running daemon picks up a changed spec.
+    ///
+    /// @param lockTimeout how long an update waits for another command
+    public Adopted apply(Plan plan, Duration lockTimeout, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         ClusterSpec spec = plan.spec();
-        Optional<Takeover> takeover = checkStore(spec, plan.trust(), progress);
+        Trust trust = plan.baseline().trust();
+        Optional<Takeover> takeover = checkStore(spec, trust, progress);
         admission(progress).require(Optional.empty(), spec, /* dryRun= */ false);
-        if (takeover.isPresent()) {
-            SuccessorKey successor = takeover.get().successor();
-            successor.write(
-                    repository -> repository.endorsements().publish(successor.key()), progress);
-            forgetIfRegistered(spec.name(), caller);
-        }
-        try (Cluster cluster =
-                saveRegistration(plan, takeover, caller)) { // The point of no return.
+        // The point of no return.
+        try (Cluster cluster = saveRegistration(plan, takeover, lockTimeout, caller, progress)) {
             record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
             if (takeover.isPresent()) {
                 announceSigningKey(cluster, progress);
             }
-            if (!plan.trust().isEmpty()) {
+            if (!trust.isEmpty()) {
                 claimAfterTakeover(cluster, progress);
             }
             EtcdVersion version = EtcdVersion.reported(plan.summary().version()).orElseThrow();
@@ -313,8 +411,8 @@ public record AdoptionService(
             }
         }
         Adopted adopted = takeFirstBackup(plan, caller, progress);
-        if (spec.replacement().automatic()) {
-            turnOnRepair(spec.name(), caller, progress);
+        if (turnsOnRepair(beforeOptIn(spec), spec)) {
+            turnOnRepair(plan.baseline(), caller, progress);
         }
         return adopted;
     }
@@ -329,20 +427,25 @@ public record AdoptionService(
         return AdoptedSpec.withRepair(spec, alreadyOn && spec.replacement().automatic());
     }
 
-    private void turnOnRepair(String name, Caller caller, ProgressListener progress)
+    /// Repair that only the earlier settings ask for does not fail the adoption, because a manager
+    /// is often lost together with a node.
+    private void turnOnRepair(Baseline baseline, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
+        String name = baseline.name();
+        Remedy retry = Subcommand.CLUSTER_ADOPT.on(name).with("--repair");
         try (Cluster cluster = clusters.open(name)) {
             var _ = turnOnRepair(cluster, Duration.ZERO, caller);
             progress.note(RepairOptIn.result(name));
         } catch (OperatorException failed) {
-            throw failed.withUnchanged("The cluster is adopted and backed up.")
-                    .withRemedy(
-                            failed.remedy()
-                                    .then(
-                                            Subcommand.CLUSTER_ADOPT
-                                                    .on(name)
-                                                    .with("--repair")
-                                                    .comment("then turns on automatic repair")));
+            if (!baseline.repairs()) {
+                throw failed.withUnchanged("The cluster is adopted and backed up.")
+                        .withRemedy(
+                                failed.remedy()
+                                        .then(retry.comment("then turns on automatic repair")));
+            }
+            progress.warning(
+                    "automatic repair is now off: %s; once that is fixed, run: %s"
+                            .formatted(failed.problem(), retry.text()));
         }
     }
 
@@ -430,65 +533,26 @@ public record AdoptionService(
         }
     }
 
-    private Optional<Takeover> findTakeover(
-            ClusterSpec requested, Trust trust, ProgressListener progress)
-            throws IOException, InterruptedException {
-        if (trust.isEmpty()) {
-            return Optional.empty();
-        }
-        return checkStore(requested, trust, progress);
-    }
-
-    private static ClusterSpec withInheritedSettings(
-            ClusterRegistry registry,
-            ClusterSpec requested,
-            Optional<Takeover> takeover,
-            Optional<ClusterSpec> registered,
-            Trust trust)
+    private List<String> warnings(ClusterSpec spec, ConnectionCheck.Result etcd, Baseline baseline)
             throws IOException {
-        Optional<ClusterSpec> earlier = Optional.empty();
-        if (takeover.isPresent()) {
-            earlier = takeover.get().spec();
-        } else if (!trust.isEmpty()) {
-            // When a takeover is repeated, the inherited settings are already in the state
-            // directory.
-            earlier = registered;
-        }
-        return earlier.map(found -> Takeover.inherit(requested, found.backup()))
-                .orElse(registry.withDefaultStore(requested));
-    }
-
-    private static void requireUsableName(
-            ClusterRegistry registry,
-            ClusterSpec spec,
-            boolean takesOver,
-            Optional<ClusterSpec> registered)
-            throws IOException {
-        Optional<StoreAddress> store = spec.backup().store();
-        boolean replacesRegistration =
-                takesOver
-                        && registered.filter(own -> own.backup().store().equals(store)).isPresent();
-        if (!replacesRegistration) {
-            registry.requireAdoptable(spec);
-        }
-        registry.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
-    }
-
-    private List<String> warnings(
-            ClusterSpec spec, ConnectionCheck.Result etcd, Optional<Takeover> takeover)
-            throws IOException {
+        Optional<Takeover> takeover = baseline.takeover();
         var warnings = new ArrayList<>(etcd.warnings());
         takeover.ifPresent(found ->
                 warnings.add(
                         "the existing backups continue under a new signing key, with %s retention and encryption; objects that the key %s signs from now on are not trusted"
-                                .formatted(
-                                        found.spec().isPresent() ? "their earlier" : "the default",
-                                        found.earlier().fingerprint())));
+                                .formatted(origin(baseline), found.earlier().fingerprint())));
         takeover.ifPresent(found -> warnings.addAll(found.successor().warnings()));
         if (takeover.isPresent() && encrypted(spec)) {
             warnings.add(
                     "new backups are encrypted for "
                             + String.join(", ", spec.backup().recipients()));
+        }
+        SettingsGate gate = clusters.managerState().clusterDirectory(spec.name()).settings();
+        if (takeover.isEmpty() && baseline.stored().isPresent() && gate.onlyRestores()) {
+            warnings.add(
+                    "this machine only restores the cluster, so its settings reach neither the"
+                            + " manager nor the store; to manage it from here, run: "
+                            + Subcommand.CLUSTER_TAKE_OVER.on(spec.name()).text());
         }
         clusters.managerState().sharing().warning(spec).ifPresent(warnings::add);
         ControlPlaneBackup.unprotected(spec).ifPresent(warnings::add);
@@ -506,7 +570,11 @@ public record AdoptionService(
         return warnings;
     }
 
-    private Summary summary(ClusterSpec spec, ConnectionCheck.Result etcd, List<String> warnings)
+    private Summary summary(
+            ClusterSpec spec,
+            ConnectionCheck.Result etcd,
+            List<SpecDiff.Change> changes,
+            List<String> warnings)
             throws IOException {
         return new Summary(
                 spec.name(),
@@ -517,7 +585,15 @@ public record AdoptionService(
                 etcd.dbSize(),
                 store(spec) + "/" + spec.name(),
                 encrypted(spec),
+                changes,
                 warnings);
+    }
+
+    private static String origin(Baseline baseline) {
+        if (baseline.signed().isPresent()) {
+            return "their earlier";
+        }
+        return baseline.stored().isPresent() ? "this manager's" : "the default";
     }
 
     private static boolean encrypted(ClusterSpec spec) {
@@ -554,7 +630,8 @@ public record AdoptionService(
         }
     }
 
-    private StoreAddress store(ClusterSpec spec) throws IOException {
+    /// Returns the store in a spec, or else the default one.
+    public StoreAddress store(ClusterSpec spec) throws IOException {
         return spec.backup()
                 .store()
                 .orElse(new StoreAddress.Directory(clusters.managerState().store()));
@@ -566,15 +643,17 @@ public record AdoptionService(
         if (spec.backup().store().isEmpty()) {
             return Optional.empty();
         }
-        StoreAddress address = store(spec);
-        Optional<ClusterRecord> before = clusters.registry().adoptedBefore(spec.name());
-        SigningKey key = before.isPresent() ? storedSigner(spec.name()) : SigningKey.create();
-        boolean assigned =
-                address instanceof StoreAddress.Directory(var path)
-                        && clusters.managerState().isAssignedStore(path);
+        return checkStore(spec.name(), store(spec), trust, progress);
+    }
+
+    private Optional<Takeover> checkStore(
+            String name, StoreAddress address, Trust trust, ProgressListener progress)
+            throws IOException, InterruptedException {
+        Optional<ClusterRecord> before = clusters.registry().adoptedBefore(name);
+        SigningKey key = before.isPresent() ? storedSigner(name) : SigningKey.create();
         try (var _ = progress.task("Checking the backup store");
-                BackupStore store = openStore(address, assigned)) {
-            var repository = BackupRepository.open(store, spec.name());
+                BackupStore store = openStore(address)) {
+            var repository = BackupRepository.open(store, name);
             VerifyingKey trusted =
                     trust.isEmpty() ? null : Takeover.trusted(repository, trust.fingerprints());
             Optional<Takeover> takeover = Optional.empty();
@@ -586,7 +665,7 @@ public record AdoptionService(
                 var successor =
                         new SuccessorKey(
                                 repositories.stores(),
-                                spec.name(),
+                                name,
                                 trusted,
                                 trust.leakedSince(),
                                 state.stateStore().shared());
@@ -609,9 +688,9 @@ public record AdoptionService(
             throw problem.code()
                     .error(
                             "%s/%s already has backups that were not made from this state directory"
-                                    .formatted(address, spec.name()),
+                                    .formatted(address, name),
                             NOT_REGISTERED + " The existing backups are unchanged.",
-                            renameOrTakeOver(spec.name(), address),
+                            renameOrTakeOver(name, address),
                             problem)
                     .as(Failure.REFUSED);
         }
@@ -673,27 +752,74 @@ public record AdoptionService(
                 .then(list);
     }
 
-    private void forgetIfRegistered(String name, Caller caller)
+    private Cluster saveRegistration(
+            Plan plan,
+            Optional<Takeover> takeover,
+            Duration lockTimeout,
+            Caller caller,
+            ProgressListener progress)
             throws IOException, InterruptedException {
-        if (clusters.registry().adoptedSpec(name).isPresent()) {
-            try (Cluster replaced = clusters.registry().open(name)) {
-                var _ = forget(replaced, Duration.ZERO, caller);
-            }
+        String name = plan.spec().name();
+        if (takeover.isPresent()) {
+            return saveTakeover(plan, takeover.get(), caller, progress);
+        }
+        if (!plan.updates()) {
+            return saveSettings(plan, caller);
+        }
+        try (Cluster registered = clusters.open(name);
+                var _ =
+                        registered.lock(
+                                Role.OPERATION,
+                                "cluster adopt " + name,
+                                caller.user(),
+                                lockTimeout)) {
+            return saveSettings(plan, caller);
         }
     }
 
-    private Cluster saveRegistration(Plan plan, Optional<Takeover> takeover, Caller caller)
-            throws IOException {
-        Optional<SigningKey> successor = takeover.map(found -> found.successor().key());
-        Optional<String> incarnation =
-                takeover.flatMap(Takeover::lineage).map(LineageManifest::token);
+    private Cluster saveSettings(Plan plan, Caller caller) throws IOException {
+        requireSameSpec(plan.baseline());
         return clusters.registry()
                 .adopt(
                         beforeOptIn(plan.spec()),
                         plan.secrets(),
-                        successor,
-                        incarnation,
+                        Optional.empty(),
+                        Optional.empty(),
                         caller.confirmation());
+    }
+
+    private Cluster saveTakeover(
+            Plan plan, Takeover takeover, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        String name = plan.spec().name();
+        requireSameSpec(plan.baseline());
+        SuccessorKey successor = takeover.successor();
+        successor.write(repository -> repository.endorsements().publish(successor.key()), progress);
+        var secrets = new HashMap<Path, String>();
+        if (plan.baseline().active()) {
+            try (Cluster replaced = clusters.registry().open(name)) {
+                secrets.putAll(replaced.state().readCredentials());
+                var _ = forget(replaced, Duration.ZERO, caller);
+            }
+        }
+        secrets.putAll(plan.secrets());
+        return clusters.registry()
+                .adopt(
+                        beforeOptIn(plan.spec()),
+                        secrets,
+                        Optional.of(successor.key()),
+                        takeover.lineage().map(LineageManifest::token),
+                        caller.confirmation());
+    }
+
+    /// The plan would undo a change that another command has made during the prompt.
+    private void requireSameSpec(Baseline baseline) throws IOException {
+        if (!clusters.registry().lastAdoptedSpec(baseline.name()).equals(baseline.stored())) {
+            throw ErrorCode.CONFLICT.error(
+                    "another command has changed the spec of cluster \"%s\" in the meantime"
+                            .formatted(baseline.name()),
+                    Remedy.repeat());
+        }
     }
 
     /// From here on, the earlier fingerprint may be outdated even if the backup fails.
@@ -946,8 +1072,9 @@ public record AdoptionService(
         cluster.state().append(ClusterEvent.of(clock.instant(), kind, command, caller.user()));
     }
 
-    private BackupStore openStore(StoreAddress address, boolean create) throws IOException {
-        if (create) {
+    private BackupStore openStore(StoreAddress address) throws IOException {
+        if (address instanceof StoreAddress.Directory(var path)
+                && clusters.managerState().isAssignedStore(path)) {
             Stores.createDirectory(address);
         }
         return repositories.stores().open(address);

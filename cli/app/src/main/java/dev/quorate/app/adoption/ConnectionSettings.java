@@ -11,6 +11,7 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.ExternalSpec.Login;
 
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,12 +20,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Combines flags, discovery and etcdctl's variables into the settings of one connection. Flags
-/// take precedence. With discovery, only the variables for the user and password are read, because
-/// the others may describe another cluster.
+/// Combines flags, discovery, etcdctl's variables and the settings in force into the settings of
+/// one connection, in this order of precedence. With discovery, only the variables for the user and
+/// password are read, because the others may describe another cluster.
 public final class ConnectionSettings {
     private static final Remedy PASSWORD_REMEDY =
             Remedy.check(
@@ -34,10 +36,13 @@ public final class ConnectionSettings {
     private final Flags flags;
     private final Map<String, String> variables;
     private final Optional<EtcdDiscovery.Found> found;
+    private final Optional<ExternalSpec> earlier;
     private final Set<String> usedVariables = new TreeSet<>();
     private final List<String> notes = new ArrayList<>();
 
-    private ConnectionSettings(Flags flags, Map<String, String> variables) {
+    private ConnectionSettings(
+            Flags flags, Map<String, String> variables, Optional<ExternalSpec> earlier) {
+        this.earlier = earlier;
         this.flags = flags;
         this.variables = variables;
         this.found = flags.discovery();
@@ -79,91 +84,142 @@ public final class ConnectionSettings {
 
     /// Resolves the settings without writing a file or connecting to etcd.
     ///
+    /// @param earlier supplies every setting that is neither given nor discovered
     /// @param passwordFile where the caller will save a password from the environment
     /// @throws OperatorException if the settings are incomplete or contradictory
-    public static Resolved resolve(Flags flags, Map<String, String> variables, Path passwordFile) {
+    public static Resolved resolve(
+            Flags flags,
+            Map<String, String> variables,
+            Optional<ExternalSpec> earlier,
+            Path passwordFile) {
         if (flags.user().filter(user -> user.contains(":")).isPresent()) {
             throw usage(
                     "--user must not contain a password, because other users can see arguments",
                     PASSWORD_REMEDY);
         }
-        return new ConnectionSettings(flags, variables).combine(passwordFile);
+        return new ConnectionSettings(flags, variables, earlier).combine(passwordFile);
     }
 
     private Resolved combine(Path savedPassword) {
         var discovered = found.map(EtcdDiscovery.Found::spec);
-        var discoveredClient = discovered.flatMap(ExternalSpec::client);
-        var ca = path(flags.caFile(), discovered.flatMap(ExternalSpec::caFile), "CACERT");
+        var ca = path(flags.caFile(), "CACERT", ExternalSpec::caFile);
         var cert =
-                path(flags.certFile(), discoveredClient.map(ClientCertificate::certFile), "CERT");
-        var key = path(flags.keyFile(), discoveredClient.map(ClientCertificate::keyFile), "KEY");
+                path(
+                        flags.certFile(),
+                        "CERT",
+                        spec -> spec.client().map(ClientCertificate::certFile));
+        var key =
+                path(flags.keyFile(), "KEY", spec -> spec.client().map(ClientCertificate::keyFile));
         if (cert.isPresent() != key.isPresent()) {
             throw usage(
                     "a client certificate needs both --cert and --key",
                     Remedy.check("pass both; they can name the same file"));
         }
         var hasFiles = ca.isPresent() || cert.isPresent();
-        var endpoints =
-                flags.endpoints()
-                        .or(() ->
-                                discovered.map(spec ->
-                                        spec.endpoints().stream()
-                                                .map(URI::toString)
-                                                .collect(Collectors.joining(","))))
-                        .or(() -> variable("ENDPOINTS"))
-                        // etcdctl's default, which commands for kubeadm often rely on.
-                        .or(() -> hasFiles ? Optional.of("127.0.0.1:2379") : Optional.empty())
-                        .map(list -> endpoints(list, hasFiles))
-                        .orElseThrow(() ->
-                                usage(
-                                        "no endpoints were given",
-                                        Remedy.check(
-                                                "add --discover to find etcd on this machine, or"
-                                                        + " pass --endpoints")));
+        List<URI> endpoints = endpoints(hasFiles);
         var tls = endpoints.getFirst().getScheme().equals("https");
         if (!tls && hasFiles) {
             notes.add("the TLS files are not used, because the endpoints use http://");
             ca = Optional.empty();
             cert = Optional.empty();
         }
-        var user = flags.user().or(() -> variable("USER").map(text -> text.split(":", 2)[0]));
+        var user =
+                flags.user()
+                        .or(() -> variable("USER").map(text -> text.split(":", 2)[0]))
+                        .or(() -> earlier.flatMap(ExternalSpec::login).map(Login::user));
         Optional<String> password =
                 flags.passwordFile().isEmpty() ? user.flatMap(this::password) : Optional.empty();
-        Optional<Path> passwordFile =
-                flags.passwordFile().or(() -> password.map(_ -> savedPassword));
-        if (user.isPresent() != passwordFile.isPresent()) {
-            throw usage(
-                    user.map(name -> "no password was given for user " + name)
-                            .orElse("--password-file needs --user"),
-                    PASSWORD_REMEDY);
+        Optional<Login> login =
+                login(user, flags.passwordFile().or(() -> password.map(_ -> savedPassword)));
+        ExternalSpec spec =
+                earlier.orElse(
+                                new ExternalSpec(
+                                        endpoints, ca, Optional.empty(), login, Installation.OTHER))
+                        .withEndpoints(endpoints)
+                        .withCredentials(
+                                ca,
+                                cert.map(file -> new ClientCertificate(file, key.orElseThrow())),
+                                login);
+        if (discovered.isPresent()) {
+            spec = spec.completedBy(discovered.get());
+            if (!discovered.get().hosts().isEmpty()) {
+                spec = spec.withHosts(discovered.get().hosts());
+            }
         }
-        var spec =
-                new ExternalSpec(
-                        endpoints,
-                        ca,
-                        cert.map(file -> new ClientCertificate(file, key.orElseThrow())),
-                        user.map(name ->
-                                        new Login(
-                                                name,
-                                                passwordFile
-                                                        .orElseThrow()
-                                                        .toAbsolutePath()
-                                                        .normalize()))
-                                .or(() -> discovered.flatMap(ExternalSpec::login)),
-                        Installation.OTHER,
-                        discovered.map(ExternalSpec::hosts).orElse(List.of()));
         var source =
                 Stream.concat(
                                 found.map(EtcdDiscovery.Found::source).stream(),
                                 usedVariables.stream())
                         .reduce((first, second) -> first + ", " + second);
-        return new Resolved(
-                discovered.map(spec::completedBy).orElse(spec), source, notes, password);
+        return new Resolved(spec, source, notes, password);
     }
 
-    private Optional<Path> path(Optional<Path> flag, Optional<Path> discovered, String variable) {
-        return flag.or(() -> found.isPresent() ? discovered : variable(variable).map(Path::of))
-                .map(path -> path.toAbsolutePath().normalize());
+    private Optional<Path> path(
+            Optional<Path> flag, String variable, Function<ExternalSpec, Optional<Path>> setting) {
+        return flag.or(() ->
+                        found.isPresent()
+                                ? setting.apply(found.get().spec())
+                                : variable(variable).map(Path::of))
+                .map(path -> path.toAbsolutePath().normalize())
+                .or(() -> earlier.flatMap(setting).filter(this::stillExists));
+    }
+
+    /// `cluster forget` deletes the saved credentials. If etcd needs them, the connection check
+    /// names the flags.
+    private boolean stillExists(Path file) {
+        if (!Files.notExists(file)) {
+            return true;
+        }
+        String note = "%s no longer exists, so it is not used".formatted(file);
+        if (!notes.contains(note)) {
+            notes.add(note);
+        }
+        return false;
+    }
+
+    private List<URI> endpoints(boolean hasFiles) {
+        if (flags.endpoints().isEmpty() && found.isPresent()) {
+            return endpoints(
+                    found.get().spec().endpoints().stream()
+                            .map(URI::toString)
+                            .collect(Collectors.joining(",")),
+                    hasFiles);
+        }
+        Optional<String> given = flags.endpoints().or(() -> variable("ENDPOINTS"));
+        if (given.isPresent()) {
+            return endpoints(
+                    given.get(), hasFiles || earlier.filter(ExternalSpec::usesTls).isPresent());
+        }
+        if (earlier.isPresent()) {
+            return earlier.get().endpoints();
+        }
+        if (hasFiles) {
+            // etcdctl's default, which commands for kubeadm often rely on.
+            return endpoints("127.0.0.1:2379", hasFiles);
+        }
+        throw usage(
+                "no endpoints were given",
+                Remedy.check("add --discover to find etcd on this machine, or pass --endpoints"));
+    }
+
+    private Optional<Login> login(Optional<String> user, Optional<Path> passwordFile) {
+        if (user.isEmpty()) {
+            if (passwordFile.isPresent()) {
+                throw usage("--password-file needs --user", PASSWORD_REMEDY);
+            }
+            return Optional.empty();
+        }
+        if (passwordFile.isPresent()) {
+            return Optional.of(
+                    new Login(user.get(), passwordFile.get().toAbsolutePath().normalize()));
+        }
+        Optional<Login> kept =
+                earlier.flatMap(ExternalSpec::login)
+                        .filter(login -> login.user().equals(user.get()));
+        if (kept.isEmpty()) {
+            throw usage("no password was given for user " + user.get(), PASSWORD_REMEDY);
+        }
+        return kept.filter(login -> stillExists(login.passwordFile()));
     }
 
     private Optional<String> password(String user) {

@@ -11,7 +11,6 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.EtcdDiscovery.Found;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.host.ssh.SshConnection;
-import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
 import dev.quorate.manager.spec.HostSpec;
@@ -24,6 +23,7 @@ import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Runs [EtcdDiscovery] on the nodes of a cluster, and combines the results with each other and
-/// with an earlier adoption.
+/// with the settings in force.
 public final class NodeDiscovery {
     private static final Pattern CERTIFICATE =
             Pattern.compile("-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----");
@@ -46,6 +46,7 @@ public final class NodeDiscovery {
     private final Clusters clusters;
     private final String cluster;
     private final StoredClusterState state;
+    private final boolean active;
     private final Optional<ExternalSpec> adopted;
     private final List<Node> nodes = new ArrayList<>();
 
@@ -89,15 +90,16 @@ public final class NodeDiscovery {
         }
     }
 
-    public NodeDiscovery(Clusters clusters, String cluster) throws IOException {
+    public NodeDiscovery(Clusters clusters, Baseline baseline) throws IOException {
         this.clusters = clusters;
-        this.cluster = cluster;
+        this.cluster = baseline.name();
+        this.active = baseline.active();
         this.state = clusters.managerState().clusterDirectory(cluster);
-        this.adopted = clusters.registry().adoptedSpec(cluster).map(ClusterSpec::requireExternal);
+        this.adopted = baseline.connection();
     }
 
-    /// Returns the settings for all nodes, or empty if there are none. For an adopted cluster, only
-    /// hosts and endpoints are added.
+    /// Returns the settings for all nodes, or empty if there are none. The hosts and endpoints in
+    /// force stay, unless their node has moved.
     ///
     /// @param local whether this machine is a node
     /// @param remote the nodes to reach over SSH
@@ -165,55 +167,78 @@ public final class NodeDiscovery {
     }
 
     private Found combined() throws IOException {
-        var first = nodes.getFirst();
-        var own = first.found().spec();
-        var base =
-                adopted.orElse(
-                        first.ssh().isEmpty()
-                                ? own
-                                : new ExternalSpec(
-                                        List.of(),
-                                        own.caFile().map(_ -> state.copiedCaFile()),
-                                        own.client()
-                                                .map(_ ->
-                                                        new ClientCertificate(
-                                                                state.copiedClientFile(),
-                                                                state.copiedClientFile())),
-                                        Optional.empty(),
-                                        own.installation()));
-        // The spec may reach a recorded node at another URL than the advertised one.
-        var added = nodes.stream().filter(node -> !isRecorded(node)).toList();
-        var urls =
-                added.equals(List.of(first)) && first.ssh().isEmpty()
-                        ? own.endpoints()
-                        : added.stream().map(Node::url).toList();
-        var before = adopted.map(ExternalSpec::endpoints).orElse(List.of());
-        if (adopted.isPresent()) {
-            requireAdoptedCluster(before);
-        }
-        return new Found(
+        Node first = nodes.getFirst();
+        ExternalSpec own = first.found().spec();
+        Optional<ExternalSpec> kept = keptNodes();
+        List<HostSpec> hosts = hosts(kept.map(ExternalSpec::hosts).orElse(List.of()));
+        var spec =
                 new ExternalSpec(
-                                Stream.concat(before.stream(), urls.stream()).distinct().toList(),
-                                base.caFile(),
-                                base.client(),
-                                base.login(),
-                                base.installation(),
-                                hosts(base.hosts()),
+                                endpoints(kept, hosts),
+                                caFile(first),
+                                client(first),
                                 Optional.empty(),
-                                base.unit())
+                                own.installation(),
+                                hosts)
                         .completedBy(own)
-                        .withLayout(layout()),
+                        .withLayout(
+                                layout(kept.map(ExternalSpec::layout).orElse(NodeLayout.UNKNOWN)));
+        return new Found(
+                spec,
                 nodes.stream().map(node -> node.found().source()).collect(Collectors.joining("\n")),
                 nodes.stream().flatMap(node -> node.found().notes().stream()).distinct().toList(),
                 Optional.empty(),
                 Optional.empty());
     }
 
-    private NodeLayout layout() {
+    private Optional<Path> caFile(Node node) {
+        Optional<Path> before = adopted.flatMap(ExternalSpec::caFile).filter(Files::exists);
+        return credential(node, node.found().spec().caFile(), before, state.copiedCaFile());
+    }
+
+    private Optional<ClientCertificate> client(Node node) {
+        Optional<ClientCertificate> before =
+                adopted.flatMap(ExternalSpec::client)
+                        .filter(files -> Files.exists(files.keyFile()));
+        var copy = new ClientCertificate(state.copiedClientFile(), state.copiedClientFile());
+        return credential(node, node.found().spec().client(), before, copy);
+    }
+
+    /// A file on this machine is used where it is. That of another node is copied, unless the
+    /// operator has supplied one. An existing copy is refreshed.
+    private static <T> Optional<T> credential(
+            Node node, Optional<T> found, Optional<T> before, T copy) {
+        if (node.ssh().isEmpty() && !before.equals(Optional.of(copy))) {
+            return found;
+        }
+        return before.or(() -> found.map(_ -> copy));
+    }
+
+    private List<URI> endpoints(Optional<ExternalSpec> kept, List<HostSpec> hosts) {
+        var urls = new ArrayList<>(kept.map(ExternalSpec::endpoints).orElse(List.of()));
+        for (HostSpec old : kept.map(ExternalSpec::hosts).orElse(List.of())) {
+            if (hosts.stream().noneMatch(host -> host.address().equals(old.address()))) {
+                urls.removeIf(url -> Endpoint.of(url).address().equalsIgnoreCase(old.address()));
+            }
+        }
+        Node first = nodes.getFirst();
+        // The owner may have turned TLS on or off.
+        urls.removeIf(url -> !url.getScheme().equals(first.url().getScheme()));
+        // The spec may reach a recorded node at another URL than the advertised one.
+        List<Node> added =
+                nodes.stream().filter(node -> urls.isEmpty() || !isRecorded(node)).toList();
+        if (added.equals(List.of(first)) && first.ssh().isEmpty()) {
+            urls.addAll(first.found().spec().endpoints());
+        } else {
+            added.forEach(node -> urls.add(node.url()));
+        }
+        return urls.stream().distinct().toList();
+    }
+
+    private NodeLayout layout(NodeLayout before) {
         if (nodes.getFirst().found().spec().rancher().isPresent()) {
             return commonServerLayout();
         }
-        NodeLayout layout = adopted.map(ExternalSpec::layout).orElse(NodeLayout.UNKNOWN);
+        NodeLayout layout = before;
         for (Node node : nodes) {
             layout =
                     layout.with(
@@ -281,13 +306,55 @@ public final class NodeDiscovery {
                                     "if both are the same machine: FILE is a copy of %s with the new SSH host"
                                             .formatted(state.specFile())));
         }
-        return ExternalSpec.host(old.name(), old.address(), found.ssh());
+        return ExternalSpec.host(
+                old.name(),
+                old.address(),
+                found.ssh().map(given -> given.or(old.ssh().orElseThrow())));
+    }
+
+    /// Returns whether a node is a recorded host at another address. The connection check then
+    /// shows whether it is still a member of the same cluster.
+    private static boolean hasMoved(HostSpec old, HostSpec found) {
+        boolean sameMachine =
+                old.ssh()
+                        .map(NodeDiscovery::destination)
+                        .equals(found.ssh().map(NodeDiscovery::destination));
+        return !old.address().equals(found.address())
+                && (sameMachine || old.name().equals(found.name()));
+    }
+
+    /// Nodes behind one gateway differ only in the port.
+    private static String destination(SshTarget target) {
+        return Text.hostPort(target.host(), target.port().orElse(22));
+    }
+
+    /// Returns a recorded host at the address that its node now has. It keeps the SSH settings that
+    /// were not given.
+    private HostSpec afterMove(HostSpec old, List<HostSpec> before) {
+        List<HostSpec> found = nodes.stream().map(Node::host).toList();
+        if (found.stream().anyMatch(host -> host.address().equals(old.address()))) {
+            return old;
+        }
+        for (HostSpec host : found) {
+            boolean recorded =
+                    before.stream().anyMatch(other -> other.address().equals(host.address()));
+            if (!recorded && hasMoved(old, host)) {
+                Optional<SshTarget> ssh =
+                        host.ssh().map(given -> given.or(old.ssh().orElse(given)));
+                // A recovered state may name another node as this machine.
+                return ExternalSpec.host(
+                        host.local() ? host.name() : old.name(), host.address(), ssh);
+            }
+        }
+        return old;
     }
 
     /// Keeps the name of a host that is already recorded.
     private List<HostSpec> hosts(List<HostSpec> before) {
         var hosts = new LinkedHashMap<String, HostSpec>();
-        before.forEach(host -> hosts.put(host.address(), host));
+        before.stream()
+                .map(old -> afterMove(old, before))
+                .forEach(host -> hosts.put(host.address(), host));
         for (var node : nodes) {
             var host = node.host();
             hosts.merge(host.address(), host, this::updated);
@@ -309,29 +376,47 @@ public final class NodeDiscovery {
         return List.copyOf(hosts.values());
     }
 
+    /// Returns the settings whose hosts and endpoints stay. A cluster that is not registered may
+    /// have been rebuilt on other nodes.
+    private Optional<ExternalSpec> keptNodes() throws IOException {
+        if (adopted.isEmpty() || includesKnownNode(adopted.get())) {
+            return adopted;
+        }
+        if (!active) {
+            return Optional.empty();
+        }
+        throw badInput(
+                ErrorCode.ENDPOINTS_DIFFER,
+                "cluster \"%s\" is already adopted, and %s is not one of its known members"
+                        .formatted(cluster, nodes.getFirst().url()),
+                Subcommand.CLUSTER_STATUS
+                        .on(cluster)
+                        .comment(
+                                "lists the members; include one in --ssh, or use another cluster"
+                                        + " name")
+                        .or(
+                                Subcommand.CLUSTER_ADOPT
+                                        .on(cluster)
+                                        .with("--endpoints", nodes.getFirst().url())
+                                        .comment(
+                                                "if the whole cluster has moved; then add its"
+                                                        + " nodes")));
+    }
+
     /// Catches a command that names the wrong cluster. The connection check compares only the
     /// endpoints that respond, so a restore in place must check each node again.
-    private void requireAdoptedCluster(List<URI> endpoints) throws IOException {
-        var known = new ArrayList<>(endpoints);
+    private boolean includesKnownNode(ExternalSpec spec) throws IOException {
+        var known = new ArrayList<>(spec.endpoints());
         state.knownMembers()
                 .members()
                 .forEach(member -> member.endpoint().map(URI::create).ifPresent(known::add));
-        if (nodes.stream()
-                .noneMatch(node ->
+        return nodes.stream()
+                .anyMatch(node ->
                         isRecorded(node)
+                                || spec.hosts().stream().anyMatch(old -> hasMoved(old, node.host()))
                                 || known.contains(node.url())
                                 || (node.ssh().isEmpty()
-                                        && known.containsAll(node.found().spec().endpoints())))) {
-            throw badInput(
-                    ErrorCode.ENDPOINTS_DIFFER,
-                    "cluster \"%s\" is already adopted, and %s is not one of its known members"
-                            .formatted(cluster, nodes.getFirst().url()),
-                    Subcommand.CLUSTER_STATUS
-                            .on(cluster)
-                            .comment(
-                                    "lists the members; include one in --ssh, or use another"
-                                            + " cluster name"));
-        }
+                                        && known.containsAll(node.found().spec().endpoints())));
     }
 
     /// Reads the credentials that the final settings expect in the state directory.

@@ -10,7 +10,6 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
 import dev.quorate.manager.state.directory.SignedSettings;
@@ -110,10 +109,12 @@ record Takeover(
     private static Optional<ClusterSpec> storedSpec(
             BackupRepository repository, VerifyingKey trusted, SpecReader reader)
             throws IOException {
-        Optional<String> text = repository.spec(trusted);
-        if (text.isPresent()
-                && reader.readStored("cluster.json", text.get())
-                        instanceof SpecResult.Valid(var spec)) {
+        return repository.spec(trusted).flatMap(text -> readSigned(text, reader));
+    }
+
+    /// Reads the spec in a signed document. An invalid one counts as missing.
+    static Optional<ClusterSpec> readSigned(String text, SpecReader reader) {
+        if (reader.readStored("cluster.json", text) instanceof SpecResult.Valid(var spec)) {
             return Optional.of(spec);
         }
         return Optional.empty();
@@ -133,21 +134,5 @@ record Takeover(
     private static OperatorException refused(ErrorCode code, String problem, Remedy remedy) {
         var failure = code == ErrorCode.SIGNER_NOT_KNOWN ? Failure.WRONG_KEY : Failure.REFUSED;
         return code.error(problem, remedy).as(failure);
-    }
-
-    /// Keeps the earlier backup settings that no option names. The defaults would stop encrypting,
-    /// and prune backups that the earlier retention kept.
-    static ClusterSpec inherit(ClusterSpec requested, BackupSettings earlier) {
-        var given = requested.backup();
-        return requested.withBackup(
-                new BackupSettings(
-                        given.store(),
-                        given.secondary().or(earlier::secondary),
-                        given.recipients().isEmpty() ? earlier.recipients() : given.recipients(),
-                        given.escrow().isEmpty() ? earlier.escrow() : given.escrow(),
-                        earlier.snapshots(),
-                        earlier.archive(),
-                        earlier.retention(),
-                        earlier.verification()));
     }
 }

@@ -281,7 +281,9 @@ class EtcdDiscoveryTest {
         var variables =
                 Map.of("ETCDCTL_CACERT", "/of/another/cluster", "ETCDCTL_PASSWORD", "secret");
 
-        var resolved = ConnectionSettings.resolve(flags, variables, work.resolve("password"));
+        var resolved =
+                ConnectionSettings.resolve(
+                        flags, variables, Optional.empty(), work.resolve("password"));
 
         var found = discover();
         assertThat(resolved.spec())

@@ -100,6 +100,47 @@ public sealed interface StoreAddress {
                             options.caFile.or(defaults::caFile)));
         }
 
+        /// Takes the settings for new objects from `earlier` if this address omits them.
+        public S3 writingAs(Options earlier) {
+            Optional<String> sse = options.sse.or(earlier::sse);
+            Optional<String> kmsKeyId = options.kmsKeyId.or(earlier::kmsKeyId);
+            if (kmsKeyId.isPresent() && sse.equals(Optional.of("AES256"))) {
+                // This address has chosen the other kind of encryption.
+                sse = options.sse;
+                kmsKeyId = options.kmsKeyId;
+            }
+            return new S3(
+                    bucket,
+                    prefix,
+                    new Options(
+                            options.endpoint,
+                            options.region,
+                            options.pathStyle,
+                            options.caFile,
+                            options.profile,
+                            sse,
+                            kmsKeyId,
+                            options.storageClass.or(earlier::storageClass),
+                            options.time));
+        }
+
+        /// Takes the path style and the profile from `earlier` if this address omits them.
+        public S3 connectingAs(Options earlier) {
+            return new S3(
+                    bucket,
+                    prefix,
+                    new Options(
+                            options.endpoint,
+                            options.region,
+                            options.pathStyle || earlier.pathStyle,
+                            options.caFile,
+                            options.profile.or(earlier::profile),
+                            options.sse,
+                            options.kmsKeyId,
+                            options.storageClass,
+                            options.time));
+        }
+
         @Override
         public String identity() {
             return this

@@ -220,6 +220,18 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
         }
     }
 
+    /// Returns the saved credentials, in the form that [#writeCredentials] takes.
+    public Map<Path, String> readCredentials() throws IOException {
+        var secrets = new TreeMap<Path, String>();
+        for (var name : CREDENTIALS) {
+            Path file = store.files(key(name));
+            if (Files.exists(file)) {
+                secrets.put(directory.resolve(name), Files.readString(file));
+            }
+        }
+        return secrets;
+    }
+
     public void deleteCredentials() throws IOException {
         for (var name : CREDENTIALS) {
             store.changeFiles(key(name), () -> Files.deleteIfExists(directory.resolve(name)));

@@ -1,0 +1,57 @@
+package dev.quorate.backup.repository;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.spec.value.StoreAddress.Options;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Optional;
+
+class StoresTest {
+    private static final Options SERVER = server("https://s3.example.com");
+    private static final StoreAddress STORED =
+            StoreAddress.parse(
+                    "s3://backups/etcd",
+                    Options.parse(
+                                    Optional.of("https://s3.example.com"),
+                                    Optional.of("eu-west-1"),
+                                    true,
+                                    Optional.of("/ca.pem"))
+                            .with(
+                                    Optional.of("backup"),
+                                    Optional.of("alias/etcd"),
+                                    Optional.of("STANDARD_IA"))
+                            .withSse(Optional.of("aws:kms")));
+
+    @Test
+    void unchangedBucketKeepsTheOmittedOptions() {
+        assertThat(Stores.updating(STORED, StoreAddress.parse("s3://backups/etcd")))
+                .isEqualTo(STORED);
+    }
+
+    @Test
+    void otherKindOfEncryptionReplacesTheKmsKey() {
+        StoreAddress given =
+                StoreAddress.parse("s3://backups/etcd", SERVER.withSse(Optional.of("AES256")));
+
+        assertThat(Stores.updating(STORED, given).arguments())
+                .contains("AES256", "STANDARD_IA")
+                .doesNotContain("alias/etcd");
+    }
+
+    @Test
+    void otherBucketOrServerKeepsNothing() {
+        StoreAddress bucket = StoreAddress.parse("s3://other/etcd", SERVER);
+        StoreAddress server =
+                StoreAddress.parse("s3://backups/etcd", server("https://other.example.com"));
+
+        assertThat(Stores.updating(STORED, bucket)).isEqualTo(Stores.complete(bucket));
+        assertThat(Stores.updating(STORED, server)).isEqualTo(Stores.complete(server));
+    }
+
+    private static Options server(String endpoint) {
+        return Options.parse(Optional.of(endpoint), Optional.empty(), false, Optional.empty());
+    }
+}

@@ -1,0 +1,111 @@
+package dev.quorate.app.adoption;
+
+import dev.quorate.app.adoption.AdoptionService.Trust;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
+import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.SshTarget;
+import dev.quorate.manager.spec.StatefulSetSpec;
+import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// The settings in force, from which an adoption starts. The adoption changes only what was given
+/// or discovered.
+///
+/// The policies come from the repository if it has newer ones, then from this state, and only then
+/// from the defaults. The connection comes from this state, and otherwise from the repository.
+///
+/// @param stored the spec in this state, also that of a forgotten cluster
+/// @param active whether the cluster is registered and not forgotten
+/// @param signed the repository's spec, if this state lacks it
+/// @param store the store to use; empty for one in the state directory
+public record Baseline(
+        String name,
+        Optional<ClusterSpec> stored,
+        boolean active,
+        Optional<ClusterSpec> signed,
+        Optional<StoreAddress> store,
+        Trust trust,
+        Optional<Takeover> takeover) {
+
+    /// Returns the connection settings to start from, if there are any.
+    public Optional<ExternalSpec> connection() {
+        if (stored.isPresent()) {
+            return stored.get().external();
+        }
+        return signed.flatMap(ClusterSpec::external).map(Baseline::withoutLocalReferences);
+    }
+
+    /// Removes the local host and the files, which were those of another machine. A stolen key
+    /// could also name any file here as the password file, and its own server as the endpoint.
+    private static ExternalSpec withoutLocalReferences(ExternalSpec spec) {
+        var hosts = new ArrayList<HostSpec>();
+        for (HostSpec host : spec.hosts()) {
+            if (!host.local()) {
+                Optional<SshTarget> ssh = host.ssh().map(SshTarget::withoutFiles);
+                hosts.add(ExternalSpec.host(host.name(), host.address(), ssh));
+            }
+        }
+        return spec.withCredentials(Optional.empty(), Optional.empty(), Optional.empty())
+                .withHosts(hosts)
+                .withStatefulSet(spec.statefulSet().map(StatefulSetSpec::withoutKubeconfig));
+    }
+
+    /// Returns the settings in force with a connection, and with the options of the command line.
+    ///
+    /// @param recipients replace the earlier ones, unless the list is empty
+    /// @param escrow are added to the earlier ones
+    /// @param repair false leaves automatic repair as it is
+    public ClusterSpec with(
+            ExternalSpec connection, List<String> recipients, List<String> escrow, boolean repair) {
+        ClusterSpec spec = withConnection(connection).withEscrow(escrow);
+        if (!recipients.isEmpty()) {
+            spec = spec.withRecipients(recipients);
+        }
+        if (store.isPresent()) {
+            spec = spec.withStore(store.get());
+        }
+        boolean keepsRepair = repairs() && spec.can(Capability.CHANGE_MEMBERS);
+        return AdoptedSpec.withRepair(spec, repair || keepsRepair);
+    }
+
+    private ClusterSpec withConnection(ExternalSpec connection) {
+        ClusterSpec settings = signed.or(() -> stored).orElseGet(SpecReader::defaults);
+        return new AdoptedSpec(name, connection, settings.policies(), replacement());
+    }
+
+    /// A managed cluster has other defaults for automatic repair.
+    private ReplacementSettings replacement() {
+        return signed.or(() -> stored)
+                .filter(spec -> spec.external().isPresent())
+                .map(ClusterSpec::replacement)
+                .orElse(ReplacementSettings.OFF);
+    }
+
+    /// Returns whether automatic repair was on before this adoption.
+    boolean repairs() {
+        return replacement().automatic();
+    }
+
+    /// Returns how a spec differs from the stored one, or else from the repository's. A first
+    /// adoption has no differences.
+    List<SpecDiff.Change> changesTo(ClusterSpec desired) {
+        if (stored.isPresent()) {
+            return SpecDiff.between(stored.get(), desired);
+        }
+        if (signed.isEmpty()) {
+            return List.of();
+        }
+        ExternalSpec connection = signed.get().external().orElse(desired.requireExternal());
+        // The repository stays where it is, even if this machine reaches it at another address.
+        return SpecDiff.between(withConnection(connection).withStore(store.orElseThrow()), desired);
+    }
+}
