@@ -98,8 +98,8 @@ quorate restore run -c ${name} --latest --to-file ${name}.db${book.newMachineOpt
 
 ## The manager is lost
 
-The cluster is not affected, but it is no longer backed up. Install the Helm chart again with the same values and the same signing key, and the backups continue. To restore from a workstation instead, register the cluster there with its spec and that key:
+The cluster is not affected, but it is no longer backed up. Install the Helm chart again with the same values and the same signing key, and the backups continue. To restore from a workstation instead, register the cluster there. This needs the chart's Deployment, but no running pod:
 
 ```sh
-quorate cluster adopt -f cluster.yaml --signing-key key.pem
+quorate cluster adopt --deployment NAMESPACE/DEPLOYMENT
 ```

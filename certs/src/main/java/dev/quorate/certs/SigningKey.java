@@ -72,6 +72,18 @@ public final class SigningKey {
         }
     }
 
+    /// Like [#loadGiven], for a file on another machine.
+    ///
+    /// @param file names the text in errors
+    public static SigningKey parseGiven(Path file, String pem) {
+        var remedy = Remedy.check("put the key that signed the existing backups there");
+        try {
+            return of(Pem.parse(pem), file, remedy);
+        } catch (OperatorException unusable) {
+            throw unusable.withRemedy(remedy).as(Failure.BAD_INPUT);
+        }
+    }
+
     private static SigningKey of(List<Pem.Block> blocks, Path file, Remedy remedy) {
         PrivateKey key = PemFile.privateKey(file, blocks);
         if (!(key instanceof EdECPrivateKey edwards)

@@ -14,6 +14,7 @@ import dev.quorate.tests.hosts.EtcdStatefulSet;
 import dev.quorate.tests.hosts.HelmRelease;
 import dev.quorate.tests.hosts.PodCluster;
 import dev.quorate.tests.hosts.Workstation;
+import dev.quorate.tests.installation.Guide;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -212,7 +214,7 @@ class StatefulSetRestoreIT {
     /// The daemon has no API rights, so it learns of the restore only from the store.
     @Test
     void restoresFromAWorkstationWhileEtcdIsDown() throws Exception {
-        var etcd = kubernetes.etcd("down");
+        var etcd = kubernetes.etcd("down", TLS, PASSWORD);
         var release = HelmRelease.of(kubernetes, etcd).with(NAMED);
         release.install();
         release.awaitArchived(etcd.revision());
@@ -228,7 +230,12 @@ class StatefulSetRestoreIT {
                         "rm -r /var/lib/volumes/%s/data-etcd-[01]/data"
                                 .formatted(etcd.namespace()));
 
+        kubectl(etcd, "scale deployment prod-quorate --replicas 0");
+        kubectl(etcd, "wait pod -l app.kubernetes.io/component=daemon --for delete --timeout 3m");
+
         var shell = adoptHere(etcd);
+        kubectl(etcd, "scale deployment prod-quorate --replicas 1");
+        kubectl(etcd, "rollout status deployment prod-quorate --timeout 5m");
         kubectl(etcd, "scale statefulset etcd --replicas 1");
         shell.run("quorate restore run -c prod --latest --in-place --confirm prod")
                 .expectRefusal(6, "claim data-etcd-1 may belong to a member");
@@ -254,7 +261,11 @@ class StatefulSetRestoreIT {
         assertThat(etcd.losses(writer)).isEmpty();
         assertThat(volume.resolve("data/member_id")).doesNotExist();
         assertThat(volume.resolve("member_removal.log")).doesNotExist();
-        assertThat(shell.run("quorate cluster status prod").out()).contains("3/3 healthy");
+        await().atMost(DEADLINE)
+                .pollInterval(Duration.ofSeconds(2))
+                .untilAsserted(() ->
+                        assertThat(shell.run("quorate cluster status prod").out())
+                                .contains("3/3 healthy"));
         assertNothingRemains(etcd);
         etcd.etcdctl("put", "archived", "by the pod");
         release.awaitArchived(etcd.revision());
@@ -396,7 +407,7 @@ class StatefulSetRestoreIT {
     }
 
     /// Registers the release's cluster on this machine, as the guide describes.
-    private static Workstation adoptHere(EtcdStatefulSet etcd) {
+    private static Workstation adoptHere(EtcdStatefulSet etcd) throws IOException {
         var shell =
                 kubernetes
                         .workstation()
@@ -405,13 +416,14 @@ class StatefulSetRestoreIT {
                                         "PATH", Quorate.binDirectory().toString(),
                                         "QUORATE_HOME",
                                                 directory.resolve(etcd.namespace()).toString()));
-        shell.succeed(
-                """
-                kubectl -n %1$s get configmap prod-quorate -o 'jsonpath={.data.cluster\\.yaml}' >cluster.yaml
-                (umask 077; kubectl -n %1$s get secret prod-quorate-signing-key -o 'jsonpath={.data.key\\.pem}' | base64 -d >key.pem)
-                quorate cluster adopt -f cluster.yaml --signing-key key.pem
-                """
-                        .formatted(etcd.namespace()));
+        String command =
+                Guide.read("docs/guide/helm.md")
+                        .with("milvus", etcd.namespace())
+                        .script("Restore from outside the cluster");
+        CommandRun registered = shell.run(command).expect(0);
+        assertThat(registered.toString())
+                .contains("StatefulSet %s/etcd".formatted(etcd.namespace()))
+                .doesNotContain("PRIVATE KEY");
         return shell;
     }
 

@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.ConnectionSettings;
+import dev.quorate.app.adoption.DeployedCluster;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.option.ClusterArgument;
@@ -18,10 +19,12 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.AgeRecipient;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.restore.kubernetes.Kubeconfig;
 
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -52,8 +56,9 @@ import java.util.stream.Stream;
             "If the store has backups from a manager that was lost, --trust with their fingerprint"
                     + " continues them under a new signing key.",
             "With -f and --signing-key, the command registers the cluster of `daemon run --spec` on"
-                    + " another machine, only to restore it, even while etcd is down. That machine"
-                    + " prunes nothing and changes no settings.",
+                + " another machine, only to restore it, even while etcd is down. That machine"
+                + " prunes nothing and changes no settings. --deployment does the same for the Helm"
+                + " chart, and reads the spec and the keys from Kubernetes.",
             "Run the command again to complete it or to change the cluster's settings. It updates"
                 + " what you pass and what it discovers, shows the difference, and keeps everything"
                 + " else. --ssh adds hosts and copies renewed certificates."
@@ -65,7 +70,8 @@ import java.util.stream.Stream;
                     + " --cert c.crt --key c.key",
             "  quorate cluster adopt -c pg --endpoints 192.0.2.21:2379 --user root --password-file"
                     + " password.txt",
-            "  quorate cluster adopt -f prod.yaml --signing-key key.pem"
+            "  quorate cluster adopt -f prod.yaml --signing-key key.pem",
+            "  quorate cluster adopt --deployment shop/prod-quorate"
         })
 public final class ClusterAdoptCommand extends ChangeCommand {
     @Mixin private ClusterArgument option;
@@ -83,6 +89,22 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             paramLabel = "FILE",
             description = "With -f, the key that signs the cluster's backups.")
     private @Nullable Path signingKey;
+
+    @Option(
+            names = "--deployment",
+            paramLabel = "NAMESPACE/NAME",
+            description =
+                    "Register the cluster of the Helm chart's Deployment, only to restore it."
+                            + " Copies the spec, the signing key and etcd's credentials from its"
+                            + " ConfigMap and Secrets.")
+    private @Nullable String deployment;
+
+    @Option(
+            names = "--context",
+            paramLabel = "NAME",
+            description =
+                    "With --deployment, the kubeconfig context. Required if there are several.")
+    private @Nullable String context;
 
     @Option(
             names = "--confirm",
@@ -124,6 +146,12 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (deployment != null) {
+            return register(deployment);
+        }
+        if (context != null) {
+            throw usageError("--context requires --deployment");
+        }
         if (file != null && signingKey != null) {
             return register(file, signingKey);
         }
@@ -167,6 +195,51 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                                 caller(),
                                 terminal)
                         .getFirst();
+        return print(registered);
+    }
+
+    private int register(String label) throws IOException, InterruptedException {
+        if (option.name() != null
+                || !hasOnlyOptions("--(deployment|context|dry-run|yes|no-input|output|verbose)")) {
+            throw usageError("with --deployment, the name and all settings come from Kubernetes");
+        }
+        if (!label.matches("[a-z0-9-]+/[a-z0-9][a-z0-9.-]*")) {
+            throw usageError("--deployment must be NAMESPACE/NAME, such as shop/prod-quorate");
+        }
+        String[] parts = label.split("/", 2);
+        var source =
+                new DeployedCluster.Deployment(parts[0], parts[1], Optional.ofNullable(context));
+        Kubeconfig config =
+                Kubeconfig.find(
+                        Optional.empty(),
+                        source.context(),
+                        environment().variables(),
+                        "rbac.restoreObjects");
+        DeployedCluster deployed = DeployedCluster.read(source, config, clusters().managerState());
+        printTargets(deployed.spec(), config.server());
+        return print(services().adoption().register(deployed, change.dryRun, caller(), terminal()));
+    }
+
+    /// Shows what a restore would use and change, because the Deployment has chosen it.
+    private void printTargets(ClusterSpec deployed, String server) {
+        ExternalSpec external = deployed.requireExternal();
+        var lines = new ArrayList<String>();
+        lines.add("Endpoints  " + endpoints(external));
+        external.statefulSet()
+                .ifPresent(set -> {
+                    lines.add("Restores   StatefulSet %s at %s".formatted(set.label(), server));
+                    set.image().ifPresent(image -> lines.add("Image      " + image));
+                });
+        lines.add("Store      " + deployed.backup().store().orElseThrow().identity());
+        lines.forEach(line -> terminal().note(Text.printable(line)));
+    }
+
+    private static String endpoints(ExternalSpec external) {
+        return external.endpoints().stream().map(URI::toString).collect(Collectors.joining(", "));
+    }
+
+    private int print(AdoptionService.Registered registered) throws IOException {
+        var terminal = terminal();
         var result =
                 change.dryRun
                         ? "Would register cluster \"%s\". Nothing was changed."
@@ -262,11 +335,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                                         + source.lines()
                                                 .map(Text::printable)
                                                 .collect(Collectors.joining("\n           "))));
-        terminal.note(
-                "Endpoints  "
-                        + external.endpoints().stream()
-                                .map(URI::toString)
-                                .collect(Collectors.joining(", ")));
+        terminal.note("Endpoints  " + endpoints(external));
         if (!external.hosts().isEmpty()) {
             terminal.note(
                     "Hosts      "

@@ -389,7 +389,10 @@ public final class ClusterRegistry {
 
     /// Registers the cluster of another machine's daemon, in order to restore it. A manager's state
     /// stays one, and takes only a spec that weakens nothing.
-    public Cluster registerToRestore(ClusterSpec spec, SigningKey key) throws IOException {
+    ///
+    /// @param secrets the credentials to store in the cluster's directory, by file
+    public Cluster registerToRestore(ClusterSpec spec, SigningKey key, Map<Path, String> secrets)
+            throws IOException {
         try (var _ = managerState.lock()) {
             StoredClusterState state = stateWithKey(spec, key);
             if (adoptedBefore(spec.name())
@@ -398,6 +401,7 @@ public final class ClusterRegistry {
                 state.claims().inheritNextToken(ClaimRecord.Role.RESTORE_ONLY);
             }
             state.settings().store(spec, SettingsConfirmation.NONE);
+            state.writeCredentials(secrets);
             return activate(state, key);
         }
     }

@@ -268,11 +268,12 @@ public record ExternalSpec(
     }
 
     /// Returns the command that copies a renewed client certificate, or empty if the owner's file
-    /// is used directly.
+    /// is used directly or is not on a node.
     public Optional<Remedy> refreshCommand(String cluster) {
         var targets = hosts.stream().flatMap(host -> host.ssh().stream()).toList();
         if (client.filter(files -> files.certFile().endsWith(Path.of(cluster, COPIED_CLIENT_FILE)))
-                .isEmpty()) {
+                        .isEmpty()
+                || statefulSet.isPresent()) {
             return Optional.empty();
         }
         Remedy adopt =

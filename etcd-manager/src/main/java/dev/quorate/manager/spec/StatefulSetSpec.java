@@ -19,10 +19,10 @@ public record StatefulSetSpec(
         Optional<String> token,
         Optional<Path> kubeconfig,
         Optional<String> context) {
-    /// Returns a copy that uses the kubeconfig of whichever machine it is on.
-    public StatefulSetSpec withoutKubeconfig() {
+    /// Returns a copy that uses a context in the default kubeconfig.
+    public StatefulSetSpec inContext(Optional<String> wanted) {
         return new StatefulSetSpec(
-                namespace, name, image, dataDir, walDir, token, Optional.empty(), Optional.empty());
+                namespace, name, image, dataDir, walDir, token, Optional.empty(), wanted);
     }
 
     /// Returns `NAMESPACE/NAME`.

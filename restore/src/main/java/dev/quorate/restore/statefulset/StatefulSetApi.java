@@ -38,8 +38,8 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
                             + spec.label(),
                     Remedy.shell("kubectl config get-contexts")
                             .comment(
-                                    "set external.statefulSet.context in the spec to one of them,"
-                                            + " and register the spec again"));
+                                    "register the cluster again with --context, or with one of them"
+                                            + " as external.statefulSet.context in the spec"));
         }
         return new StatefulSetApi(spec, new KubeClient(config, timeout));
     }

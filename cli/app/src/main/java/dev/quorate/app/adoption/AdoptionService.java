@@ -921,19 +921,36 @@ public record AdoptionService(
                                                     key,
                                                     Objects.requireNonNull(
                                                             written.get(spec.name())));
-                            case RESTORE -> clusters.registry().registerToRestore(spec, key);
+                            case RESTORE ->
+                                    clusters.registry().registerToRestore(spec, key, Map.of());
                         }) {
                     record(cluster, "adopt", "registered from a spec file", caller);
                 }
                 admission(progress).advise(spec, /* dryRun= */ false);
             }
-            registered.add(
-                    new Registered(
-                            spec.name(),
-                            store(spec) + "/" + spec.name(),
-                            key.verifyingKey().fingerprint()));
+            registered.add(registered(spec, key));
         }
         return registered;
+    }
+
+    /// Like [#register] for [Purpose#RESTORE], with the settings of a pod.
+    public Registered register(
+            DeployedCluster deployed, boolean dryRun, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ClusterSpec spec = deployed.spec();
+        if (!dryRun) {
+            try (Cluster cluster =
+                    clusters.registry().registerToRestore(spec, deployed.key(), deployed.files())) {
+                record(cluster, "adopt", "registered from a Deployment", caller);
+            }
+            admission(progress).advise(spec, /* dryRun= */ false);
+        }
+        return registered(spec, deployed.key());
+    }
+
+    private Registered registered(ClusterSpec spec, SigningKey key) throws IOException {
+        return new Registered(
+                spec.name(), store(spec) + "/" + spec.name(), key.verifyingKey().fingerprint());
     }
 
     /// Reads and checks a changed spec of an external cluster.

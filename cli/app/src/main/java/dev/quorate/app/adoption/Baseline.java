@@ -8,7 +8,6 @@ import dev.quorate.manager.spec.ClusterSpec.ReplacementSettings;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.SshTarget;
-import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -56,7 +55,7 @@ public record Baseline(
         }
         return spec.withCredentials(Optional.empty(), Optional.empty(), Optional.empty())
                 .withHosts(hosts)
-                .withStatefulSet(spec.statefulSet().map(StatefulSetSpec::withoutKubeconfig));
+                .withStatefulSet(spec.statefulSet().map(set -> set.inContext(Optional.empty())));
     }
 
     /// Returns the settings in force with a connection, and with the options of the command line.

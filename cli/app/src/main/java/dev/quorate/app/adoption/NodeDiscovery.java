@@ -457,7 +457,7 @@ public final class NodeDiscovery {
     }
 
     /// Leaves out any private key in the same file.
-    private static String certificates(String pem) {
+    static String certificates(String pem) {
         return CERTIFICATE
                 .matcher(pem)
                 .results()
