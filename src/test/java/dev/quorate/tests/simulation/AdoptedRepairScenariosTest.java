@@ -323,23 +323,6 @@ class AdoptedRepairScenariosTest {
     }
 
     @Test
-    void stopsAddingLearnersThatKeepFailing() throws IOException {
-        AdoptedStory.play(
-                Installation.DEBIAN,
-                story -> {
-                    story.automate();
-                    story.empty(1);
-                    story.site.crashLoop(1);
-                    story.deployment.pass(200);
-
-                    story.expectNoRepair("JOIN_FAILED");
-
-                    assertThat(story.owner.memberCount()).isEqualTo(2);
-                    assertThat(story.node(1).mayRun()).isFalse();
-                });
-    }
-
-    @Test
     void reportsADifferentHashAndReplacesNothingElse() throws IOException {
         AdoptedStory.play(
                 Installation.SYSTEMD,

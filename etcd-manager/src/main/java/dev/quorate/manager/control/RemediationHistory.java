@@ -198,6 +198,9 @@ final class RemediationHistory {
                 lastRemovedVoter = mayBeVoter(remove);
                 voters.remove(remove.id());
                 removed.add(remove.id());
+                if (lastRemovedVoter) {
+                    rejoin = rejoin.afterVoterRemoval();
+                }
                 if (lastRemovedVoter && automatic) {
                     replacements.add(at);
                 }

@@ -40,7 +40,7 @@ record PlanContext(
         OpenOperation operation,
         Instant now) {
     /// The number of starts within one operation after which a member counts as crash-looping.
-    private static final int STARTS_MAX = 3;
+    static final int STARTS_MAX = 3;
 
     /// The timeout for a member to start or an election to finish. An election takes seconds; most
     /// of the time is for reading a large log at startup.

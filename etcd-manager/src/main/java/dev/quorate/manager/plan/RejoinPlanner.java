@@ -37,6 +37,9 @@ import java.util.Set;
 /// Each decision checks what all later steps need, so that a refusal comes before the first change.
 /// etcd is blocked whenever the node has no log of a current member.
 ///
+/// A learner that exits after each of its starts is removed, and the repair ends. Another learner
+/// would run with the same settings, so only a new command adds one.
+///
 /// @param old the member to replace, or [MemberId#NONE]
 record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
     /// The default `TimeoutStartSec` of systemd, and the startup probe of kubeadm, which fails for
@@ -62,6 +65,9 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         if (hasNewMember) {
             return join(member.get());
         }
+        if (member.isEmpty() && learnerFailed()) {
+            return block("the learner was removed").orElseGet(this::joinFailed);
+        }
         if (member.isEmpty()) {
             return clear(reason + mountWarning()).orElseGet(this::add);
         }
@@ -76,6 +82,36 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
 
     private NodeView.Setup setup() {
         return node().setup().orElseThrow();
+    }
+
+    private RejoinProgress progress() {
+        return context.history().remediation().rejoin();
+    }
+
+    private boolean startsExhausted() {
+        return progress().startsOn(host.name()) >= PlanContext.STARTS_MAX;
+    }
+
+    /// Returns whether the last learner has failed, and no operator has asked for another since.
+    private boolean learnerFailed() {
+        boolean startedByThisRun = context.operation().starts().containsKey(host.name());
+        return startsExhausted() && (startedByThisRun || context.operation().unattended());
+    }
+
+    private Refuse joinFailed() {
+        String cluster = context.spec().name();
+        return new Refuse(
+                ErrorCode.JOIN_FAILED,
+                "the new member on node %s failed to join after %d starts, and was removed; etcd stays stopped there"
+                        .formatted(host.name(), progress().learnerStarts()),
+                Subcommand.MEMBER_LOGS
+                        .on(cluster)
+                        .with(host.name())
+                        .then(
+                                Subcommand.MEMBER_ADD
+                                        .on(cluster)
+                                        .with(host.name())
+                                        .comment("after fixing the cause")));
     }
 
     private String mountWarning() {
@@ -122,7 +158,7 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
 
     private Decision join(MemberView learner) {
         var learners = new LearnerPlanner(context);
-        RejoinProgress progress = context.history().remediation().rejoin();
+        RejoinProgress progress = progress();
         if (!host.hasLogOf(learner.member().id())) {
             String reason = "etcd must not run without the learner's log";
             // An ID that may have acknowledged entries never gets a second log.
@@ -138,7 +174,7 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         if (node().activity() == Activity.RUNNING) {
             return learners.promote(learner);
         }
-        if (context.crashLoop(host).isPresent()) {
+        if (startsExhausted()) {
             return learners.remove(learner, "it keeps exiting");
         }
         return start();
@@ -169,7 +205,13 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
                     "; on a slow network, the transfer can exceed the %s that etcd has to start by default"
                             .formatted(Text.duration(limit));
         }
-        return context.resume(host, reason);
+        return context.guard()
+                .check(
+                        new PlanStep.StartMember(
+                                host.name(),
+                                PlanContext.memberOf(host),
+                                new PlanStep.StartMode.Resume()),
+                        reason);
     }
 
     /// HashKV blocks a member's writes, so the leader is the last choice.

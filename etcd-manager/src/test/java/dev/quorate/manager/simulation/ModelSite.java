@@ -270,6 +270,10 @@ public final class ModelSite implements AutoCloseable {
         at(host).kill();
     }
 
+    public void endCrashLoop(int host) {
+        at(host).loopCrashes(-1);
+    }
+
     /// @param whole whether the identity record and the quarantined data are lost too
     public void wipe(int host, boolean whole) {
         if (whole) {

@@ -8,8 +8,11 @@ import java.util.Optional;
 /// @param host empty if no repair is unfinished
 /// @param open whether the operation is still open
 /// @param learnerUnused whether Quorate has not started etcd since it has added the last learner
-public record RejoinProgress(String host, Stage stage, boolean open, boolean learnerUnused) {
-    public static final RejoinProgress NONE = new RejoinProgress("", Stage.STOPPED, false, false);
+/// @param learnerStarts how often Quorate has started the node's last learner, in any operation
+public record RejoinProgress(
+        String host, Stage stage, boolean open, boolean learnerUnused, int learnerStarts) {
+    public static final RejoinProgress NONE =
+            new RejoinProgress("", Stage.STOPPED, false, false, 0);
 
     /// The last thing that Quorate has done on the node.
     public enum Stage {
@@ -37,13 +40,14 @@ public record RejoinProgress(String host, Stage stage, boolean open, boolean lea
             return at(requested.orElse(host), Stage.REMOVED);
         }
         if (step instanceof PlanStep.AddLearner add) {
-            return new RejoinProgress(add.host(), Stage.REMOVED, true, true);
+            return new RejoinProgress(add.host(), Stage.REMOVED, true, true, 0);
         }
         if (step instanceof PlanStep.PrepareHost prepare) {
             return at(prepare.host(), Stage.JOINING);
         }
         if (step instanceof PlanStep.StartMember start) {
-            return new RejoinProgress(start.host(), Stage.JOINING, true, false);
+            return new RejoinProgress(
+                    start.host(), Stage.JOINING, true, false, startsOn(start.host()));
         }
         return this;
     }
@@ -59,6 +63,9 @@ public record RejoinProgress(String host, Stage stage, boolean open, boolean lea
         if (step instanceof PlanStep.AddLearner add && add.host().equals(host)) {
             return at(host, Stage.JOINING);
         }
+        if (step instanceof PlanStep.StartMember start && isAt(start.host(), Stage.JOINING)) {
+            return withStarts(learnerStarts + 1);
+        }
         return step instanceof PlanStep.CompareData ? NONE : this;
     }
 
@@ -68,10 +75,25 @@ public record RejoinProgress(String host, Stage stage, boolean open, boolean lea
     }
 
     public RejoinProgress afterClose() {
-        return new RejoinProgress(host, stage, false, learnerUnused);
+        return new RejoinProgress(host, stage, false, learnerUnused, learnerStarts);
+    }
+
+    /// The removal of a voter begins a new repair, which the failure of an earlier one must not
+    /// limit.
+    public RejoinProgress afterVoterRemoval() {
+        return withStarts(0);
+    }
+
+    /// Returns how often Quorate has started the last learner of a node.
+    public int startsOn(String node) {
+        return host.equals(node) ? learnerStarts : 0;
+    }
+
+    private RejoinProgress withStarts(int starts) {
+        return new RejoinProgress(host, stage, open, learnerUnused, starts);
     }
 
     private RejoinProgress at(String node, Stage next) {
-        return new RejoinProgress(node, next, true, learnerUnused);
+        return new RejoinProgress(node, next, true, learnerUnused, startsOn(node));
     }
 }
