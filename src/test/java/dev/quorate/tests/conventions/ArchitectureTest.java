@@ -131,6 +131,7 @@ class ArchitectureTest {
                     """
                     # StoredInput limits each read, and tells an unreadable object from an outage.
                     (Backup|Directory|Fenced|PastS3|S3)Store.open: StoredInput DirectoryStore FencedStore S3Store
+                    (Backup|Directory|Fenced|PastS3|S3)Store.readDated: StoredInput FencedStore
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.

@@ -52,6 +52,10 @@ public final class RecordIndex {
     private static final int ENTRY_HEAD_BYTES_MAX =
             Short.BYTES + ObjectKey.LENGTH_MAX + 2 * Long.BYTES + Integer.BYTES;
     private static final int SIGNATURE_BYTES = 64;
+
+    /// The most that is read of the stored index.
+    public static final int READ_BYTES = SIGNATURE_BYTES + BYTES_MAX;
+
     private static final byte[] MAGIC = "QUORIDX1".getBytes(US_ASCII);
 
     private final BackupStore store;
@@ -227,33 +231,34 @@ public final class RecordIndex {
     }
 
     private Map<Version, byte[]> download() throws IOException {
-        return readStored().map(StoredIndex::records).orElse(Map.of());
-    }
-
-    /// Returns the signature of the stored index, if it is trusted.
-    public Optional<SignatureStatus> signature() throws IOException {
-        return readStored().map(StoredIndex::signature);
-    }
-
-    private record StoredIndex(SignatureStatus signature, Map<Version, byte[]> records) {}
-
-    private Optional<StoredIndex> readStored() throws IOException {
         if (signer.isEmpty()) {
-            return Optional.empty();
+            return Map.of();
         }
-        try (var in = StoredInput.open(store, layout.index(), SIGNATURE_BYTES + BYTES_MAX)) {
-            var signature = in.readNBytes(SIGNATURE_BYTES);
-            var content = in.readNBytes(BYTES_MAX);
-            var message = message(content);
-            return signer.get().andPredecessors().stream()
-                    .filter(key -> key.verify(message, signature))
-                    .map(key -> new SignatureStatus.Signed(key, Sha256.ofBytes(message)))
-                    .filter(signed -> signed.isSignedBy(signer.get()))
-                    .findFirst()
-                    .map(signed -> new StoredIndex(signed, decode(content)));
+        try (var in = StoredInput.open(store, layout.index(), READ_BYTES)) {
+            byte[] signature = in.readNBytes(SIGNATURE_BYTES);
+            byte[] content = in.readNBytes(BYTES_MAX);
+            return trusted(signature, content).isPresent() ? decode(content) : Map.of();
         } catch (NoSuchFileException | UnreadableException none) {
-            return Optional.empty();
+            return Map.of();
         }
+    }
+
+    /// Returns the signature of a stored index, if it is trusted.
+    public Optional<SignatureStatus> signature(byte[] stored) {
+        int split = Math.min(SIGNATURE_BYTES, stored.length);
+        return trusted(
+                Arrays.copyOf(stored, split), Arrays.copyOfRange(stored, split, stored.length));
+    }
+
+    private Optional<SignatureStatus> trusted(byte[] signature, byte[] content) {
+        byte[] message = message(content);
+        return signer.stream()
+                .flatMap(key -> key.andPredecessors().stream())
+                .filter(key -> key.verify(message, signature))
+                .map(key -> new SignatureStatus.Signed(key, Sha256.ofBytes(message)))
+                .filter(signed -> signed.isSignedBy(signer.orElseThrow()))
+                .map(SignatureStatus.class::cast)
+                .findFirst();
     }
 
     /// No document or footer starts with the magic, so the signature is valid only for an index.

@@ -11,11 +11,13 @@ import java.util.Arrays;
 
 /// Reads and writes objects that fit in memory, such as JSON documents.
 public final class SmallObject {
+    /// One byte more than a document may have, so that the parser rejects a larger one.
+    public static final int READ_BYTES = CanonicalJson.BYTES_MAX + 1;
+
     private SmallObject() {}
 
-    /// Reads one byte more than a document may have, so that the parser rejects a larger one.
     static byte[] read(BackupStore store, ObjectKey key) throws IOException {
-        return StoredInput.read(store, key, 0, CanonicalJson.BYTES_MAX + 1);
+        return StoredInput.read(store, key, 0, READ_BYTES);
     }
 
     /// Creates an object unless it exists, then reads it back.

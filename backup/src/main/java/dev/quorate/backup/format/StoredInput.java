@@ -5,6 +5,7 @@ import com.google.common.io.ByteStreams;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.io.ContentDigest;
 
@@ -54,6 +55,13 @@ public final class StoredInput extends InputStream {
         }
     }
 
+    /// Like [#read(BackupStore, ObjectKey, long, int)], with the time at which the store received
+    /// these bytes.
+    public static DatedBytes readDated(BackupStore store, ObjectKey key, long offset, int length)
+            throws IOException {
+        return begin(store, key, offset, () -> store.readDated(key, offset, length));
+    }
+
     /// Returns the digest of what [#open] returns.
     public static ContentDigest digest(BackupStore store, ObjectKey key, long bytesMax)
             throws IOException {
@@ -64,9 +72,18 @@ public final class StoredInput extends InputStream {
 
     private static StoredInput open(BackupStore store, ObjectKey key, long offset, long length)
             throws IOException {
+        InputStream in = begin(store, key, offset, () -> store.open(key, offset));
+        return new StoredInput(store, key, ByteStreams.limit(in, length), offset);
+    }
+
+    private interface Request<T> {
+        T send() throws IOException;
+    }
+
+    private static <T> T begin(BackupStore store, ObjectKey key, long offset, Request<T> request)
+            throws IOException {
         try {
-            return new StoredInput(
-                    store, key, ByteStreams.limit(store.open(key, offset), length), offset);
+            return request.send();
         } catch (NoSuchFileException gone) {
             throw gone;
         } catch (IOException | OperatorException failed) {

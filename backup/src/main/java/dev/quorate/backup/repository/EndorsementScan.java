@@ -10,28 +10,24 @@ import dev.quorate.backup.format.ConcurrentReads;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.segment.SegmentException;
 import dev.quorate.backup.log.segment.SegmentFooter;
 import dev.quorate.backup.log.segment.SegmentFormat;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.StoredObject;
-import dev.quorate.backup.store.fs.DirectoryCalls;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DigestSet;
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -76,9 +72,8 @@ public final class EndorsementScan {
     ///
     /// @param index provides the records that the store does not return
     /// @return whether the current key accepts any object there
-    public boolean add(BackupStore store, StoreAddress address, RecordIndex index)
-            throws IOException {
-        var source = new Source(store, address, index, index.read());
+    public boolean add(BackupStore store, RecordIndex index) throws IOException {
+        var source = new Source(store, index, index.read());
         var any = new AtomicBoolean();
         try (Stream<StoredObject> objects = store.list(layout.cluster() + "/")) {
             ConcurrentReads.forEach(
@@ -119,8 +114,14 @@ public final class EndorsementScan {
                         .toList());
     }
 
-    private record Source(
-            BackupStore store, StoreAddress address, RecordIndex index, RecordIndex.Pass copies) {}
+    private record Source(BackupStore store, RecordIndex index, RecordIndex.Pass copies) {}
+
+    /// The forms in which an object carries its signature.
+    private enum Kind {
+        INDEX,
+        SEGMENT,
+        DOCUMENT
+    }
 
     private void record(Found found) {
         Set<Sha256> digests = found.excluded() ? excluded : endorsed;
@@ -138,78 +139,77 @@ public final class EndorsementScan {
     }
 
     private Optional<Found> inspect(Source source, StoredObject object) throws IOException {
+        Optional<Kind> kind = kindOf(object.key());
+        if (kind.isEmpty()) {
+            return Optional.empty();
+        }
         try {
-            if (signature(source, object) instanceof SignatureStatus.Signed signed
-                    && signed.isSignedBy(current)) {
-                return Optional.of(
-                        new Found(
-                                object.key(),
-                                signed.content(),
-                                successors.stream().anyMatch(signed::isRevokedBy)
-                                        || writtenSinceLeak(source, object.key())));
-            }
+            return read(source, object, kind.get());
         } catch (UnreadableException failure) {
-            unread.add(failure);
+            // A repository works without its index.
+            if (kind.get() != Kind.INDEX) {
+                unread.add(failure);
+            }
         } catch (NoSuchFileException | DocumentException | SegmentException _) {
             // The current key does not accept it either.
         }
         return Optional.empty();
     }
 
-    private SignatureStatus signature(Source source, StoredObject object) throws IOException {
-        String name = object.key().text();
-        if (object.key().equals(layout.index())) {
-            return source.index().signature().orElseGet(SignatureStatus.Unsigned::new);
+    /// Returns empty for a snapshot or the escrow, whose digest is in a document.
+    private Optional<Kind> kindOf(ObjectKey key) {
+        String name = key.text();
+        if (key.equals(layout.index())) {
+            return Optional.of(Kind.INDEX);
         }
-        boolean segment = name.startsWith(layout.log());
-        boolean document = name.endsWith(".json") && !name.startsWith(layout.endorsements());
-        if (!segment && !document) {
-            // A document has the digest of each snapshot and of the escrow.
-            return new SignatureStatus.Unsigned();
+        if (name.startsWith(layout.log())) {
+            return Optional.of(Kind.SEGMENT);
         }
+        if (name.endsWith(".json") && !name.startsWith(layout.endorsements())) {
+            return Optional.of(Kind.DOCUMENT);
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Found> read(Source source, StoredObject object, Kind kind) throws IOException {
+        int length =
+                switch (kind) {
+                    case INDEX -> RecordIndex.READ_BYTES;
+                    case SEGMENT -> SegmentFormat.FOOTER_BYTES_MAX;
+                    case DOCUMENT -> SmallObject.READ_BYTES;
+                };
+        long from = kind == Kind.SEGMENT ? Math.max(0, object.bytes() - length) : 0;
+        if (leakedSince.isPresent()) {
+            // Neither a separate lookup nor a copy in the index will do: a forger could use them to
+            // give new content the time of an old object.
+            DatedBytes dated = StoredInput.readDated(source.store(), object.key(), from, length);
+            boolean sinceLeak = !dated.received().isBefore(leakedSince.get());
+            return accept(object, signature(source, kind, dated.bytes()), sinceLeak);
+        }
+        byte[] bytes;
         try {
-            if (segment) {
-                long from = Math.max(0, object.bytes() - SegmentFormat.FOOTER_BYTES_MAX);
-                return ofFooter(
-                        StoredInput.read(
-                                source.store(),
-                                object.key(),
-                                from,
-                                SegmentFormat.FOOTER_BYTES_MAX));
-            }
-            return SignedJson.read(source.store(), object.key()).signatureStatus();
+            bytes = StoredInput.read(source.store(), object.key(), from, length);
         } catch (UnreadableException failure) {
-            if (leakedSince.isPresent()) {
-                // A forged index could give new content the time of an old object.
-                throw failure;
-            }
-            byte[] copy = source.copies().findUnreadable(object).orElseThrow(() -> failure);
-            return segment ? ofFooter(copy) : SignedJson.read(copy).signatureStatus();
+            bytes = source.copies().findUnreadable(object).orElseThrow(() -> failure);
         }
+        return accept(object, signature(source, kind, bytes), false);
     }
 
-    private static SignatureStatus ofFooter(byte[] tail) throws SegmentException {
-        return SegmentFooter.signature(SegmentFooter.decode(tail));
+    private static SignatureStatus signature(Source source, Kind kind, byte[] bytes)
+            throws IOException {
+        return switch (kind) {
+            case INDEX -> source.index().signature(bytes).orElseGet(SignatureStatus.Unsigned::new);
+            case SEGMENT -> SegmentFooter.signature(SegmentFooter.decode(bytes));
+            case DOCUMENT -> SignedJson.read(bytes).signatureStatus();
+        };
     }
 
-    /// Looks the time up after the content was read, because the object may have been replaced
-    /// since the listing.
-    private boolean writtenSinceLeak(Source source, ObjectKey key) throws IOException {
-        if (leakedSince.isEmpty()) {
-            return false;
+    private Optional<Found> accept(
+            StoredObject object, SignatureStatus signature, boolean sinceLeak) {
+        if (signature instanceof SignatureStatus.Signed signed && signed.isSignedBy(current)) {
+            boolean revoked = successors.stream().anyMatch(signed::isRevokedBy);
+            return Optional.of(new Found(object.key(), signed.content(), revoked || sinceLeak));
         }
-        if (source.address() instanceof StoreAddress.Directory(var root)) {
-            // The owner of a file can set its modification time, but not its change time.
-            Path file = root.resolve(key.text());
-            var changed =
-                    (FileTime)
-                            DirectoryCalls.in(root)
-                                    .get(() -> Files.getAttribute(file, "unix:ctime"));
-            return !changed.toInstant().isBefore(leakedSince.get());
-        }
-        StoredObject stored =
-                source.store().find(key).orElseThrow(() -> new NoSuchFileException(key.text()));
-        // S3 reports whole seconds.
-        return !stored.modified().isBefore(leakedSince.get().truncatedTo(ChronoUnit.SECONDS));
+        return Optional.empty();
     }
 }

@@ -7,6 +7,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ClusterData;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -235,6 +236,11 @@ public final class FencedStore implements BackupStore {
     @Override
     public InputStream open(ObjectKey object, long offset) throws IOException {
         return store.open(object, offset);
+    }
+
+    @Override
+    public DatedBytes readDated(ObjectKey object, long offset, int length) throws IOException {
+        return store.readDated(object, offset, length);
     }
 
     @Override

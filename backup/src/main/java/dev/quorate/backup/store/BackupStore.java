@@ -26,6 +26,13 @@ public interface BackupStore extends AutoCloseable {
     /// @throws java.nio.file.NoSuchFileException if the object does not exist
     InputStream open(ObjectKey key, long offset) throws IOException;
 
+    /// Reads at most `length` bytes from `offset`, which is 0 or less than the object's size. The
+    /// bytes and their time come from one open file or one response, so a writer who swaps the
+    /// object cannot give them the time of another version.
+    ///
+    /// @throws java.nio.file.NoSuchFileException if the object does not exist
+    DatedBytes readDated(ObjectKey key, long offset, int length) throws IOException;
+
     /// Lists the objects under `folder` in key order, using bounded memory. Names that are not
     /// valid keys are skipped. The caller closes the stream.
     ///

@@ -18,7 +18,6 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DigestSet;
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -252,10 +251,7 @@ class SuccessionsTest {
 
     private SigningKey takeOver(SigningKey earlier) throws Exception {
         var scan = new EndorsementScan(CLUSTER, trust(earlier), Optional.empty());
-        scan.add(
-                stored.store,
-                new StoreAddress.Directory(root.resolve("store")),
-                stored.backups.index());
+        scan.add(stored.store, stored.backups.index());
         SigningKey next =
                 SigningKey.create().replacing(trust(earlier).andPredecessors(), scan.endorsed());
         claim(next);

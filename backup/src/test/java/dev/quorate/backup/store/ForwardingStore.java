@@ -25,6 +25,11 @@ public abstract class ForwardingStore implements BackupStore {
     }
 
     @Override
+    public DatedBytes readDated(ObjectKey key, long offset, int length) throws IOException {
+        return delegate.readDated(key, offset, length);
+    }
+
+    @Override
     public Stream<StoredObject> list(String folder) throws IOException {
         return delegate.list(folder);
     }

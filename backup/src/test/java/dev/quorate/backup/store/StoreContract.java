@@ -111,6 +111,23 @@ public interface StoreContract {
     }
 
     @Test
+    default void readsAPartWithTheTimeOfItsArrival() throws Exception {
+        try (var store = open()) {
+            var key = new ObjectKey("data");
+            store.put(key, ObjectSource.of(new byte[] {10, 11, 12, 13}), IF_ABSENT);
+
+            DatedBytes part = store.readDated(key, 1, 2);
+
+            assertThat(part.bytes()).containsExactly(11, 12);
+            Instant modified = store.find(key).orElseThrow().modified();
+            assertThat(part.received()).isBetween(modified, modified.plus(Duration.ofMinutes(2)));
+            assertThat(store.readDated(key, 0, 100).bytes()).hasSize(4);
+            assertThatThrownBy(() -> store.readDated(new ObjectKey("absent"), 0, 1))
+                    .isInstanceOf(NoSuchFileException.class);
+        }
+    }
+
+    @Test
     default void readsAnEmptyObjectFromItsEnd() throws Exception {
         try (var store = open()) {
             var key = new ObjectKey("empty");

@@ -1,6 +1,7 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -26,6 +27,11 @@ record BucketView(Bucket bucket, Predicate<String> which) implements BackupStore
                         .orElseThrow(() -> new NoSuchFileException(key.text()));
         var from = Math.toIntExact(offset);
         return new ByteArrayInputStream(item.bytes(), from, item.bytes().length - from);
+    }
+
+    @Override
+    public DatedBytes readDated(ObjectKey key, long offset, int length) {
+        throw new UnsupportedOperationException("the simulation has no leaked keys");
     }
 
     @Override

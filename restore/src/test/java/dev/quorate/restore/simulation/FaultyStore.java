@@ -1,6 +1,7 @@
 package dev.quorate.restore.simulation;
 
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -75,6 +76,11 @@ record FaultyStore(World world, SimulatedProcess program) implements BackupStore
                         .bytes();
         var from = (int) Math.min(offset, bytes.length);
         return new ByteArrayInputStream(bytes, from, bytes.length - from);
+    }
+
+    @Override
+    public DatedBytes readDated(ObjectKey key, long offset, int length) {
+        throw new UnsupportedOperationException("the simulation has no leaked keys");
     }
 
     @Override

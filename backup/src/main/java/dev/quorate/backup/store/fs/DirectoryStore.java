@@ -3,6 +3,7 @@ package dev.quorate.backup.store.fs;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.KeyPrefix;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -145,6 +146,19 @@ public final class DirectoryStore implements BackupStore {
     @Override
     public InputStream open(ObjectKey key, long offset) throws IOException {
         return calls.get(() -> openFile(key, offset));
+    }
+
+    @Override
+    public DatedBytes readDated(ObjectKey key, long offset, int length) throws IOException {
+        return calls.get(() -> {
+            try (var file = OpenFile.open(files.locate(key))) {
+                return file.read(offset, length);
+            } catch (NoSuchFileException e) {
+                throw e;
+            } catch (IOException e) {
+                throw DirectoryFailures.of(e, root);
+            }
+        });
     }
 
     private InputStream openFile(ObjectKey key, long offset) throws IOException {

@@ -6,6 +6,7 @@ import com.google.common.cache.CacheBuilder;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -70,6 +71,15 @@ public final class PastS3Store implements BackupStore {
         return offset == version.object().bytes()
                 ? InputStream.nullInputStream()
                 : S3Download.open(bucket, key.text(), version.id(), offset, attempts);
+    }
+
+    @Override
+    public DatedBytes readDated(ObjectKey key, long offset, int length) throws IOException {
+        Version version =
+                version(key).orElseThrow(() -> new NoSuchFileException(bucket.key(key.text())));
+        try (var download = S3Download.open(bucket, key.text(), version.id(), offset, attempts)) {
+            return download.readDated(length);
+        }
     }
 
     private Optional<Version> version(ObjectKey key) throws IOException {

@@ -2,6 +2,7 @@ package dev.quorate.backup.store.s3;
 
 import dev.quorate.Backoff;
 import dev.quorate.Deadline;
+import dev.quorate.backup.store.DatedBytes;
 
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 
 /// Streams an object. If the connection breaks or ends early, the download resumes at the same
@@ -32,6 +34,7 @@ final class S3Download extends InputStream {
     private final @Nullable String version;
     private final int attempts;
     private final String etag;
+    private final @Nullable Instant modified;
     private final long end;
     private ResponseInputStream<GetObjectResponse> current;
     private @Nullable S3Parts parts;
@@ -54,6 +57,7 @@ final class S3Download extends InputStream {
         this.position = offset;
         this.positionOfFailure = offset;
         this.etag = String.valueOf(first.response().eTag());
+        this.modified = first.response().lastModified();
         this.end = offset + first.response().contentLength();
     }
 
@@ -64,6 +68,17 @@ final class S3Download extends InputStream {
         var first = bucket.get(name, version, offset, 0);
         checkRange(first, offset, name);
         return new S3Download(bucket, name, version, attempts, offset, first);
+    }
+
+    /// Reads at most `length` bytes, with the time in the first response. A later response must
+    /// have the same ETag.
+    DatedBytes readDated(int length) throws IOException {
+        if (modified == null) {
+            throw new IOException(
+                    "the server sent %s without a Last-Modified header".formatted(name));
+        }
+        // The header has whole seconds.
+        return new DatedBytes(readNBytes(length), modified.plusSeconds(1).minusNanos(1));
     }
 
     /// Some servers return a different range than requested.

@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.DatedBytes;
 import dev.quorate.backup.store.KeyPrefix;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -172,6 +173,15 @@ public final class S3Store implements BackupStore {
         }
         checkOffset(offset >= 0, offset, key);
         return S3Download.open(bucket, key.text(), null, offset, settings.attempts());
+    }
+
+    @Override
+    public DatedBytes readDated(ObjectKey key, long offset, int length) throws IOException {
+        checkAccess();
+        try (var download =
+                S3Download.open(bucket, key.text(), null, offset, settings.attempts())) {
+            return download.readDated(length);
+        }
     }
 
     private static void checkOffset(boolean inside, long offset, ObjectKey key) {

@@ -56,7 +56,7 @@ public final class SuccessorKey {
     /// Scans the primary store.
     public void scanPrimary(StoreAddress address, BackupStore store, RecordIndex index)
             throws IOException {
-        scan.add(store, address, index);
+        scan.add(store, index);
         ownStores.add(address);
     }
 
@@ -68,7 +68,7 @@ public final class SuccessorKey {
                     BackupRepository.open(store, cluster)
                             .indexed(current, Optional.empty())
                             .index();
-            if (scan.add(store, address, index)) {
+            if (scan.add(store, index)) {
                 ownStores.add(address);
             }
         } catch (IOException | UncheckedIOException | OperatorException failed) {
