@@ -19,6 +19,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -267,6 +269,42 @@ class S3EnvironmentIT {
                         KEYS + "AWS_CA_BUNDLE=/absent AWS_ENDPOINT_URL_S3=" + tls.endpoint(),
                         command + " --s3-ca " + certificate.pemFile())
                 .expect(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"http://ops:hunter^@127.0.0.1:1", "http://ops:hunter@127.0.0.1:1"})
+    void refusesUrlWithPasswordWithoutRepeatingIt(String url) throws Exception {
+        var command = "backup list -v --store s3://backups/empty";
+        var refusal = " must not contain a user or password";
+
+        run(KEYS + "AWS_ENDPOINT_URL=" + url, command)
+                .expectRefusal(2, "AWS_ENDPOINT_URL" + refusal);
+        list("AWS_CONTAINER_CREDENTIALS_FULL_URI=" + url).expectRefusal(2, "FULL_URI" + refusal);
+        run("QUORATE_STATE=" + url.replace("http://", ""), "cluster list -v")
+                .expectRefusal(2, "QUORATE_STATE is not");
+        roleProfile(StsServer.ROLE);
+        list("AWS_PROFILE=backup AWS_ENDPOINT_URL_STS=" + url)
+                .expectRefusal(2, "AWS_ENDPOINT_URL_STS" + refusal);
+    }
+
+    @Test
+    void daemonLogsInvalidEndpointWithoutItsPassword(@TempDir Path work) throws Exception {
+        run(KEYS, "certs signing-key --out " + work.resolve("key")).expect(0);
+        register(work, "");
+        var env = List.of("env", "AWS_ENDPOINT_URL_S3=http://ops:hunter^@" + dead);
+
+        var daemon = quorate.startThrough(env, "daemon", "run", "-v", "--listen", "off");
+        try {
+            assertThat(
+                            daemon.awaitCondition(() ->
+                                    daemon.errors()
+                                            .contains("AWS_ENDPOINT_URL_S3 must not contain")))
+                    .isTrue();
+        } finally {
+            daemon.kill();
+        }
+
+        assertThat(daemon.errors()).doesNotContain("hunter", "internal error");
     }
 
     @Test

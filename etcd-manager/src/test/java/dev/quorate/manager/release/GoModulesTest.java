@@ -87,6 +87,16 @@ class GoModulesTest {
     }
 
     @Test
+    void doesNotRepeatAnInvalidProxyUrl() throws Exception {
+        bench.program(
+                "go",
+                "echo 'go: parse \"http://ops:hunter^@proxy\": net/url: invalid userinfo'; exit"
+                        + " 1\n");
+
+        assertThat(failure(WANTED)).contains("GOPROXY").doesNotContain("hunter");
+    }
+
+    @Test
     void doesNotTryToBuild34() throws Exception {
         bench.program("go", "echo > " + bench.directory("asked") + "\n");
 

@@ -114,14 +114,25 @@ public class InstallReleaseTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"not an address", "ftp://host/x", "relative/x", "file:x", "https://h/?q"})
+            strings = {
+                "not an address",
+                "ftp://host/x",
+                "relative/x",
+                "file:x",
+                "https://h/?q",
+                "https://ops:hunter@127.0.0.1:1",
+                "https://ops:hunter^@127.0.0.1:1"
+            })
     void rejectsInvalidMirrorUrl(String mirror) {
         bench.with("QUORATE_ETCD_MIRROR", mirror);
 
         var refusal = refusal(() -> bench.releases().install(WANTED, ReleaseProgress.SILENT));
 
         assertThat(refusal.failure()).isEqualTo(Failure.BAD_INPUT);
-        assertThat(refusal).hasMessageContaining("QUORATE_ETCD_MIRROR is '" + mirror + "'");
+        assertThat(refusal)
+                .hasMessageContaining("QUORATE_ETCD_MIRROR is not")
+                .hasMessageNotContaining(mirror)
+                .hasNoCause();
     }
 
     @Test

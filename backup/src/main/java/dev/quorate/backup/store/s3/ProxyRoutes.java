@@ -86,7 +86,10 @@ final class ProxyRoutes extends DefaultRoutePlanner {
     private static Proxy parse(String variable, String text) {
         try {
             var url = new URI(text.contains("://") ? text : "http://" + text);
+            // An unencoded # or ? in a password would make its beginning the port.
             if (url.getHost() != null
+                    && url.getRawQuery() == null
+                    && url.getRawFragment() == null
                     && url.getScheme().matches("https?")
                     && url.getRawPath().matches("/?")) {
                 var user = Objects.requireNonNullElse(url.getUserInfo(), "").split(":", 2);

@@ -66,6 +66,8 @@ final class S3Connection implements AutoCloseable {
 
     S3Connection(StoreAddress.S3 address, StoreSettings store) {
         this.settings = new S3Settings(address, store, System.getenv(), profiles());
+        // The SDK finds the endpoint itself, and must not see an invalid one.
+        var _ = settings.endpoint();
         this.region = region(settings);
         var source = new S3Credentials(settings, this);
         this.credentials = new Lazy<>(source::open);
@@ -133,6 +135,7 @@ final class S3Connection implements AutoCloseable {
 
     /// Opens an STS client with the proxies and CAs of the store.
     StsClient sts(AwsCredentialsProvider signer) {
+        settings.checkStsEndpoint();
         var client =
                 StsClient.builder()
                         .region(region)

@@ -65,9 +65,11 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
                     settings.variable(TOKEN_FILE).orElseThrow(),
                     settings.variable("AWS_ROLE_SESSION_NAME").orElse(SESSION));
         }
-        return hasProfile()
-                ? profile(settings.profile(), new HashSet<>())
-                : DefaultCredentialsProvider.builder().build();
+        if (hasProfile()) {
+            return profile(settings.profile(), new HashSet<>());
+        }
+        settings.checkRoleUrls();
+        return DefaultCredentialsProvider.builder().build();
     }
 
     private boolean hasKeys() {
@@ -127,6 +129,9 @@ record S3Credentials(S3Settings settings, S3Connection connection) {
         var token = profile.property("web_identity_token_file");
         if (token.isPresent()) {
             return webIdentity(role.get(), token.get(), session);
+        }
+        if (profile.property("credential_source").isPresent()) {
+            settings.checkRoleUrls();
         }
         var source =
                 profile.property("source_profile")

@@ -498,11 +498,9 @@ final class S3Failures {
     }
 
     String server() {
-        // An endpoint from the environment has not been validated, and may contain a password.
+
         return "S3 at "
-                + settings.endpoint()
-                        .map(url -> url.value().replaceFirst("//.*@", "//"))
-                        .orElse(address.toString());
+                + settings.endpoint().map(S3Settings.Setting::value).orElse(address.toString());
     }
 
     private String keysOrigin() {

@@ -1,13 +1,20 @@
 package dev.quorate.backup.store.s3;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import software.amazon.awssdk.profiles.ProfileFile;
 
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The connection settings of a store and the origin of each. A flag or the spec takes precedence
 /// over a variable, and a variable over the AWS profile, unless the address names the profile.
@@ -16,17 +23,88 @@ record S3Settings(
         StoreSettings store,
         Map<String, String> variables,
         ProfileFile profiles) {
+    private static final int PORT_MAX = 65_535;
+
     /// A value and the name of the flag, field or variable that holds it.
     record Setting(String value, String origin) {}
 
+    /// @throws OperatorException if the URL is invalid or contains a user or password
     Optional<Setting> endpoint() {
-        return find(
-                address.options().endpoint(),
-                "--s3-endpoint",
-                "endpoint",
-                "endpoint_url",
-                "AWS_ENDPOINT_URL_S3",
-                "AWS_ENDPOINT_URL");
+        return endpointOf("s3", address.options().endpoint());
+    }
+
+    /// Checks the URL that the SDK will find for STS. It throws as [#endpoint] does.
+    void checkStsEndpoint() {
+        var _ = endpointOf("sts", Optional.empty());
+    }
+
+    /// Checks the URLs that provide the role of a container or an instance. It throws as
+    /// [#endpoint] does.
+    void checkRoleUrls() {
+        Stream.of(
+                        variableSetting("AWS_CONTAINER_CREDENTIALS_FULL_URI"),
+                        variableSetting("AWS_EC2_METADATA_SERVICE_ENDPOINT")
+                                .or(() -> inProfile("ec2_metadata_service_endpoint")))
+                .flatMap(Optional::stream)
+                .forEach(S3Settings::requireUrl);
+    }
+
+    private Optional<Setting> endpointOf(String service, Optional<URI> given) {
+        Optional<Setting> found =
+                find(
+                        given,
+                        "--s3-endpoint",
+                        "endpoint",
+                        profileEndpoint(service),
+                        "AWS_ENDPOINT_URL_" + service.toUpperCase(Locale.ROOT),
+                        "AWS_ENDPOINT_URL");
+        if (found.isPresent() && requireUrl(found.get()).getRawQuery() != null) {
+            throw invalidUrl(found.get(), "must not contain a query");
+        }
+        return found;
+    }
+
+    /// Searches in the order of the SDK's `AwsClientEndpointProvider`.
+    private Optional<Setting> profileEndpoint(String service) {
+        String key = service + ".endpoint_url";
+        return property(profile(), "services")
+                .flatMap(name -> profiles.getSection("services", name))
+                .flatMap(section -> section.property(key))
+                .map(value ->
+                        new Setting(
+                                value,
+                                "%s in the services of the AWS profile \"%s\""
+                                        .formatted(key, profile())))
+                .or(() -> inProfile(key))
+                .or(() -> inProfile("endpoint_url"));
+    }
+
+    /// The SDK's errors repeat a URL, so the SDK must never see one that may contain a password.
+    private static URI requireUrl(Setting setting) {
+        if (setting.value().contains("@")) {
+            throw invalidUrl(setting, "must not contain a user or password");
+        }
+        try {
+            var url = new URI(setting.value().strip());
+            if (url.getHost() != null
+                    && url.getPort() <= PORT_MAX
+                    && url.getRawFragment() == null
+                    && url.toString().matches("(?i)https?://.*")) {
+                return url;
+            }
+        } catch (URISyntaxException _) {
+            // The exception's message repeats the URL.
+        }
+        throw invalidUrl(setting, "is not an http or https URL");
+    }
+
+    private static OperatorException invalidUrl(Setting setting, String problem) {
+        return ErrorCode.CONFIG_INVALID.error(
+                setting.origin() + " " + problem,
+                "Nothing was read or written.",
+                Remedy.check(
+                        "set %s to a URL such as https://HOST:PORT; keys belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                                .formatted(setting.origin())));
     }
 
     Optional<Setting> region() {
@@ -34,7 +112,7 @@ record S3Settings(
                 address.options().region(),
                 "--s3-region",
                 "region",
-                "region",
+                inProfile("region"),
                 "AWS_REGION",
                 "AWS_DEFAULT_REGION");
     }
@@ -44,7 +122,7 @@ record S3Settings(
                 address.options().caFile().map(Path::toString),
                 "--s3-ca",
                 "caFile",
-                "ca_bundle",
+                inProfile("ca_bundle"),
                 "AWS_CA_BUNDLE");
     }
 
@@ -96,28 +174,37 @@ record S3Settings(
         return Optional.ofNullable(variables.get(name)).filter(value -> !value.isEmpty());
     }
 
+    private Optional<Setting> variableSetting(String name) {
+        return variable(name).map(value -> new Setting(value, name));
+    }
+
+    private Optional<Setting> inProfile(String property) {
+        return property(profile(), property)
+                .map(value ->
+                        new Setting(
+                                value,
+                                "%s of the AWS profile \"%s\"".formatted(property, profile())));
+    }
+
     private Optional<Setting> find(
-            Optional<?> given, String flag, String field, String property, String... names) {
+            Optional<?> given,
+            String flag,
+            String field,
+            Optional<Setting> inProfile,
+            String... names) {
         if (given.isPresent() && store.specOf().isEmpty()) {
             // S3Environment may have copied the value into the address.
-            Optional<Setting> source = find(Optional.empty(), flag, field, property, names);
+            Optional<Setting> source = find(Optional.empty(), flag, field, inProfile, names);
             if (source.isPresent() && source.get().value().equals(given.get().toString())) {
                 return source;
             }
         }
         var found = given.map(value -> new Setting(value.toString(), option(flag, field)));
-        var inProfile =
-                property(profile(), property)
-                        .map(value ->
-                                new Setting(
-                                        value,
-                                        "%s of the AWS profile \"%s\""
-                                                .formatted(property, profile())));
         if (namesProfile()) {
             found = found.or(() -> inProfile);
         }
         for (var name : names) {
-            found = found.or(() -> variable(name).map(value -> new Setting(value, name)));
+            found = found.or(() -> variableSetting(name));
         }
         return found.or(() -> inProfile);
     }

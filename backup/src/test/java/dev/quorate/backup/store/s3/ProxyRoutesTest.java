@@ -1,6 +1,7 @@
 package dev.quorate.backup.store.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.apache.hc.client5.http.auth.AuthScope;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
@@ -8,6 +9,7 @@ import org.apache.hc.core5.http.HttpHost;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.Arrays;
 import java.util.Map;
@@ -43,6 +45,19 @@ class ProxyRoutesTest {
         var proxy = new ProxyRoutes(variables).select(HttpHost.create(url));
 
         assertThat(proxy.map(found -> found.host().toString()).orElse("none")).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1234#x", "1234?x", "1234/x", "1234^x"})
+    void refusesUnencodedPasswordWithoutRepeatingIt(String password) {
+        var routes =
+                new ProxyRoutes(
+                        Map.of("HTTPS_PROXY", "http://ops:%s@proxy:3128".formatted(password)));
+
+        assertThatThrownBy(() -> routes.select(HttpHost.create("https://s3.example.com")))
+                .hasMessageContaining("HTTPS_PROXY is not")
+                .hasMessageNotContaining("1234")
+                .hasNoCause();
     }
 
     @Test

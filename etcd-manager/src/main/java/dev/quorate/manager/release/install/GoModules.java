@@ -1,5 +1,7 @@
 package dev.quorate.manager.release.install;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.release.ExternalCommand;
@@ -31,6 +33,10 @@ final class GoModules implements BinarySource {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration TIDY_LIMIT = Duration.ofMinutes(10);
     private static final Duration BUILD_LIMIT = Duration.ofMinutes(20);
+
+    /// Go hides the password of a URL, unless it cannot parse the URL.
+    private static final Pattern UNPARSED_LOGIN = Pattern.compile("parse \".*@");
+
     private static final Pattern NOT_SERVED =
             Pattern.compile(
                     "unknown revision|invalid version|not found|not available|404 |410 Gone");
@@ -168,7 +174,17 @@ final class GoModules implements BinarySource {
                 throws IOException, InterruptedException {
             var all = new ArrayList<>(List.of(go.toString()));
             all.addAll(List.of(arguments));
-            return new ExternalCommand(all, module, environment).run(limit);
+            ExternalCommand.Result result =
+                    new ExternalCommand(all, module, environment).run(limit);
+            if (!result.succeeded() && UNPARSED_LOGIN.matcher(result.output()).find()) {
+                throw ErrorCode.CONFIG_INVALID.error(
+                        "GOPROXY or another setting of Go has an invalid URL",
+                        "Nothing was installed or changed.",
+                        Remedy.check(
+                                "correct the URL, with special characters in its password"
+                                        + " percent-encoded"));
+            }
+            return result;
         }
     }
 }

@@ -3,7 +3,6 @@ package dev.quorate.manager.release.install;
 import com.google.common.io.Resources;
 
 import dev.quorate.ErrorCode;
-import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.io.Sha256;
@@ -12,8 +11,6 @@ import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.release.ReleaseProgress;
 import dev.quorate.manager.spec.value.EtcdVersion;
-
-import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.URI;
@@ -133,23 +130,19 @@ final class OfficialArchive implements BinarySource {
             if (base.getScheme() != null
                     && SCHEMES.contains(base.getScheme())
                     && base.getSchemeSpecificPart().startsWith("/")
+                    && (base.getScheme().equals("file") || !text.contains("@"))
                     && base.getQuery() == null
                     && base.getFragment() == null) {
                 return text.replaceFirst("/+$", "");
             }
-        } catch (IllegalArgumentException e) {
-            throw invalidMirror(text, e);
+        } catch (IllegalArgumentException _) {
+            // The exception's message repeats the URL, which may contain a password.
         }
-        throw invalidMirror(text, null);
-    }
-
-    private static OperatorException invalidMirror(String text, @Nullable Exception cause) {
-        return ErrorCode.CONFIG_INVALID.error(
-                "%s is '%s', which is not an https, http or file URL".formatted(MIRROR, text),
+        throw ErrorCode.CONFIG_INVALID.error(
+                MIRROR + " is not an https, http or file URL without a user or password",
                 "Nothing was installed or changed.",
                 Remedy.check(
                         "set it to the directory that contains the release directories (v3.6.16/), such as %s or file:///srv/etcd"
-                                .formatted(OFFICIAL)),
-                cause);
+                                .formatted(OFFICIAL)));
     }
 }

@@ -36,18 +36,18 @@ public record EtcdStateSettings(
     public static EtcdStateSettings parse(String url, Map<String, String> variables) {
         var parts = FORM.matcher(url);
         if (!parts.matches()) {
-            throw invalidUrl(url);
+            throw invalidUrl();
         }
         var endpoints = new ArrayList<Endpoint>();
         for (var address : parts.group(2).split(",", -1)) {
             try {
                 endpoints.add(Endpoint.of(URI.create("etcd://" + address)));
             } catch (IllegalArgumentException _) {
-                throw invalidUrl(url);
+                throw invalidUrl();
             }
         }
         if (endpoints.stream().anyMatch(endpoint -> endpoint.port() > 65_535)) {
-            throw invalidUrl(url);
+            throw invalidUrl();
         }
         var credentials =
                 parts.group(1) == null
@@ -93,10 +93,10 @@ public record EtcdStateSettings(
         return file;
     }
 
-    private static OperatorException invalidUrl(String url) {
+    /// Does not repeat the URL, which may contain a password.
+    private static OperatorException invalidUrl() {
         return invalid(
-                "%s: '%s' is not a valid state URL"
-                        .formatted(URL, url.replaceFirst("//.*@", "//***@")),
+                URL + " is not a valid state URL",
                 Remedy.check(
                         "use etcd://HOST:PORT[,HOST:PORT...]/PREFIX, or etcd+http:// without TLS"));
     }
