@@ -16,7 +16,7 @@ quorate host trust -c ${name}
 quorate dr recover-quorum -c ${name}${book.identity()}
 ```
 
-`ESCROW_IDENTITY` is the identity file of an escrow recipient. The cluster keeps its name, its CAs and its backups, so clients keep their certificates. To use other hosts or addresses, run `quorate host trust -f SPEC`, and add `-f SPEC` to the last command.
+`ESCROW_IDENTITY` is the identity file of an escrow recipient. Put your copy of `daemon.yaml` in the state directory before you install the daemon. The cluster keeps its name, its CAs and its backups, so clients keep their certificates. To use other hosts or addresses, run `quorate host trust -f SPEC`, and add `-f SPEC` to the last command.
 
 @if(book.onServers())
 If `host trust` reports a changed key, compare the fingerprint on the server's console, and add `--replace HOST`.

@@ -8,7 +8,7 @@ On a new machine, recover the spec, the keys and the hosts' public keys from the
 quorate dr recover-manager -c ${book.name()}${book.storeOptions()} --identity ESCROW_IDENTITY --trust ${book.fingerprint()}
 ```
 
-Then install the daemon there. If the old manager returns, retire it with `cluster forget`.
+Then put your copy of `daemon.yaml` in the state directory, or no notification is sent, and install the daemon there. If the old manager returns, retire it with `cluster forget`.
 
 ### Without the escrow
 @endif

@@ -18,6 +18,7 @@ Generated ${Text.time(facts.at())} by Quorate ${facts.toolVersion()}. Regenerate
 @else
 | State directory | `${facts.stateRoot().toString()}` |
 @endif
+| Notifications | `daemon.yaml` in `${facts.stateRoot().toString()}`, if you use it. No backup or escrow contains this file, so keep a copy with your secrets. |
 | Backup store | `${book.store()}`, folder `${name}` |
 | Signing key | `${facts.fingerprint()}` |
 @if(facts.backups().problem().isPresent())

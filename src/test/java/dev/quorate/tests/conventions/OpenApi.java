@@ -15,12 +15,12 @@ import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.activity.KeyUsage;
 import dev.quorate.app.activity.MemberSeries;
 import dev.quorate.app.activity.RestoreAdvice;
+import dev.quorate.app.automation.DaemonStatus;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.WindowInfo;
 import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.jobs.ScheduleService;
-import dev.quorate.app.status.DaemonStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
 

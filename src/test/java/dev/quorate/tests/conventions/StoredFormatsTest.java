@@ -35,6 +35,7 @@ class StoredFormatsTest {
                     "app.inventory.StoreListing",
                     "app.access.Credentials$Credential",
                     "app.access.DashboardAddress",
+                    "app.notify.Alerting$Loaded",
                     "app.notify.Outbox$OutboxFile",
                     "app.status.ActiveConditions",
                     "backup.capture.SnapshotEnd",

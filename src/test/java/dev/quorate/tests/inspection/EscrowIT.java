@@ -74,8 +74,9 @@ class EscrowIT {
 
         assertThat(recovered.out()).contains("Recovered cluster \"dev\"");
         assertThat(recovered.err())
-                .contains("quorate dr recover-quorum -c dev")
-                .doesNotContain("warning");
+                .contains(
+                        "quorate dr recover-quorum -c dev", "warning: daemon.yaml is not recovered")
+                .containsOnlyOnce("warning");
         keys.shell("diff -r '%s' '%s/clusters/dev/pki'".formatted(pki, next.stateRoot()));
         run(next, "dr recover-quorum -c dev --confirm dev --identity " + keys.identity()).expect(0);
         assertThat(run(next, "backup now -c dev").expect(0).err()).doesNotContain("warning");

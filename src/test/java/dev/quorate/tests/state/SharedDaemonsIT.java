@@ -12,6 +12,7 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.tests.adoption.AdoptedCluster;
 import dev.quorate.tests.alerts.Receiver;
+import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.Etcdctl;
 import dev.quorate.tests.fixture.ExternalEtcd;
 import dev.quorate.tests.fixture.ExternalEtcd.Transport;
@@ -245,6 +246,11 @@ class SharedDaemonsIT {
             assertThat(status)
                     .containsPattern("\\(pid %d\\) +a\n".formatted(two.pid()))
                     .containsPattern("\\(pid %d\\) +b\n".formatted(one.pid()));
+            CommandRun alerting = first.run("daemon", "status");
+            assertThat(alerting.out())
+                    .contains("Notifications: ")
+                    .doesNotContain("Notifications: unknown");
+            assertThat(alerting.err()).contains("the channels of other daemons are unknown");
 
             var key = secured.keyFile();
             var moved = Files.move(key, directory.resolve("moved.key"));

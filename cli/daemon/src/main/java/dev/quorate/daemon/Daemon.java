@@ -7,6 +7,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.app.wiring.Ports;
@@ -187,8 +188,10 @@ public final class Daemon {
                                 metrics,
                                 ports,
                                 this::stopping)) {
+            boolean alertingRecorded = false;
             while (!stopping() && clusters.holdsLock()) {
                 directory.requireSupported();
+                alertingRecorded = alertingRecorded || recordAlerting();
                 metrics.heartbeat(true);
                 listener.retry();
                 listener.announce(directory.root());
@@ -196,6 +199,17 @@ public final class Daemon {
                 report(clusters.status());
                 pause(CLUSTER_POLL_INTERVAL);
             }
+        }
+    }
+
+    /// Returns false after a failure, such as a full disk, which must not stop the monitoring.
+    private boolean recordAlerting() {
+        try {
+            Alerting.recordLoaded(directory, config);
+            return true;
+        } catch (IOException | OperatorException unwritable) {
+            LOG.atDebug().log("cannot record the notification channels", unwritable);
+            return false;
         }
     }
 

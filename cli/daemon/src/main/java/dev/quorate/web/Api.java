@@ -49,7 +49,7 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
         return json(
                 200,
                 switch (request.path()) {
-                    case "/api/v1/daemon" -> services.status().daemon(ProgressListener.NONE);
+                    case "/api/v1/daemon" -> services.daemonStatus().status(ProgressListener.NONE);
                     case "/api/v1/clusters" -> new Items<>(live.summaries());
                     default -> cluster(request);
                 });

@@ -2,7 +2,9 @@ package dev.quorate.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.app.automation.DaemonLock;
 import dev.quorate.app.jobs.Jobs;
+import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.wiring.Ports;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.daemon.metrics.Metrics;
@@ -49,6 +51,44 @@ class DaemonTest {
         await(() -> state.daemonLocks().holder(Role.LEADER).isPresent());
         assertThat(daemon.stop(Duration.ofSeconds(30))).isTrue();
         running.join();
+    }
+
+    @Test
+    void statusShowsTheChannelsThatTheDaemonHasLoaded(@TempDir Path directory) throws Exception {
+        var state = ManagerState.open(directory);
+        Path file = directory.resolve("daemon.yaml");
+        Files.writeString(file, "notifications: [{command: [/bin/true]}]");
+        var daemon = daemon(state);
+        var running = Thread.ofPlatform().name("daemon").start(() -> run(daemon));
+        await(() -> Files.exists(directory.resolve("daemon/alerting.json")));
+        expectAlerting(state, "command /bin/true", "");
+
+        Files.writeString(file, "notifications: [{command: [/bin/false]}]");
+        expectAlerting(state, "command /bin/true", "has changed since the daemon started");
+        Files.writeString(file, "notifications: [");
+        expectAlerting(state, "command /bin/true", "is invalid or unreadable");
+
+        assertThat(daemon.stop(Duration.ofSeconds(30))).isTrue();
+        running.join();
+        expectAlerting(state, "unknown", "is invalid or unreadable");
+        Files.writeString(file, "notifications: [{command: [/bin/false]}]");
+        expectAlerting(state, "command /bin/false", "the daemon is not running");
+
+        // The next daemon has the same pid, and has recorded nothing yet.
+        try (var _ = DaemonLock.acquire(state)) {
+            expectAlerting(state, "unknown", "cannot read which channels");
+        }
+    }
+
+    private static void expectAlerting(ManagerState state, String channels, String warning)
+            throws IOException {
+        Alerting alerting = Alerting.ofStatus(state);
+        assertThat(alerting.lines()).contains("Notifications: " + channels);
+        if (warning.isEmpty()) {
+            assertThat(alerting.warnings()).isEmpty();
+        } else {
+            assertThat(alerting.warnings()).singleElement().asString().contains(warning);
+        }
     }
 
     @Test

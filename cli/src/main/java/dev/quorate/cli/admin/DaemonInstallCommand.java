@@ -55,6 +55,8 @@ public final class DaemonInstallCommand extends BaseCommand {
         var plan = installer.plan(config, wanted, !noCredentials);
         if (options.dryRun) {
             describe(plan);
+            plan.alerting().lines().forEach(terminal::note);
+            plan.alerting().warn(terminal);
             terminal.print(plan, output.format, _ -> terminal.data(plan.unit().stripTrailing()));
             return ExitCode.DONE;
         }
@@ -101,6 +103,8 @@ public final class DaemonInstallCommand extends BaseCommand {
                         terminal.data(
                                 "The daemon reached cluster \"%s\" and its backup store"
                                         .formatted(name)));
+        plan.alerting().lines().forEach(terminal::data);
+        plan.alerting().warn(terminal);
         if (plan.clusters().isEmpty()) {
             terminal.warning(
                     "no clusters found in %s; the daemon picks up new ones automatically"

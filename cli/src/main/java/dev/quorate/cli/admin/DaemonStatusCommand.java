@@ -2,7 +2,7 @@ package dev.quorate.cli.admin;
 
 import dev.quorate.Remedy;
 import dev.quorate.Text;
-import dev.quorate.app.status.DaemonStatus;
+import dev.quorate.app.automation.DaemonStatus;
 import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.cli.command.BaseCommand;
@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
         description = {
             "Show whether the daemon is running, and its last decision and the conditions of each"
                     + " cluster",
+            "Also shows where the running daemon sends notifications and the heartbeat.",
             "Exits with code 0 if the daemon is running and finds all clusters healthy and without"
                     + " warnings, and with code 3 otherwise."
         },
@@ -34,7 +35,7 @@ public final class DaemonStatusCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        var status = services().status().daemon(terminal());
+        var status = services().daemonStatus().status(terminal());
         terminal().print(status, output.format, this::printText);
         return status.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
@@ -72,6 +73,8 @@ public final class DaemonStatusCommand extends BaseCommand {
                                             Text.time(status.since().orElseThrow()))
                             : "Daemon is not running; any decisions below are from its last run");
         }
+        status.alerting().lines().forEach(terminal::data);
+        status.alerting().warnings().forEach(terminal::warning);
         terminal.data("");
         var table =
                 new Table("CLUSTER", "DECISION", "SINCE", "UNTIL", "REASON")
@@ -121,6 +124,7 @@ public final class DaemonStatusCommand extends BaseCommand {
             terminal.data("");
             terminal.data(conditions);
         }
+        status.alerting().remedy().ifPresent(next::add);
         next.stream().distinct().forEach(terminal::nextAfterStatus);
     }
 

@@ -2,6 +2,7 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
+import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.recovery.ManagerRecovery;
 import dev.quorate.app.recovery.ManagerTakeover;
 import dev.quorate.app.recovery.TakeoverPlan;
@@ -75,7 +76,8 @@ public final class DrRecoverManagerCommand extends BaseCommand {
     private record Result(
             boolean dryRun,
             List<ManagerRecovery.Recovered> clusters,
-            List<ManagerRecovery.Skipped> skipped) {}
+            List<ManagerRecovery.Skipped> skipped,
+            Alerting alerting) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -118,10 +120,12 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                                     caller().confirming(each.getValue()),
                                     terminal));
         }
+        Alerting alerting = Alerting.ofRecovery(clusters().stateRoot());
         terminal.print(
-                new Result(change.dryRun, recovered, plan.skipped()),
+                new Result(change.dryRun, recovered, plan.skipped(), alerting),
                 output.format,
                 _ -> recovered.forEach(this::print));
+        alerting.warn(terminal);
         var failed = plan.skipped().stream().anyMatch(ManagerRecovery.Skipped::failed);
         return failed ? ExitCode.WARNINGS : ExitCode.DONE;
     }

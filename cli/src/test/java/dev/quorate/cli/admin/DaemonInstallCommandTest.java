@@ -9,6 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Tests the parts of `daemon install` that need no systemd.
 class DaemonInstallCommandTest {
@@ -47,6 +48,44 @@ class DaemonInstallCommandTest {
                         "Option       listen: \"off\"",
                         "Change       - logFormat: text",
                         "Change       + logFormat: json");
+    }
+
+    @Test
+    void saysThatThereIsNoChannel() {
+        var run = new Shell(directory).run("daemon", "install", "--dry-run");
+
+        assertThat(run.err())
+                .containsIgnoringWhitespaces(
+                        "Notifications: no channel is configured",
+                        "Heartbeat: none",
+                        "add a channel to " + directory.resolve("daemon.yaml"));
+    }
+
+    @Test
+    void namesTheReceiversWithoutTheirSecrets() throws Exception {
+        Files.writeString(
+                directory.resolve("daemon.yaml"),
+                """
+                notifications:
+                  - webhook: {url: "https://ops:hunter@hooks.example.com/hunter?hunter"}
+                  - command: [/bin/page, hunter]
+                heartbeat: {url: "https://ping.example.com/hunter"}
+                """);
+
+        for (String command : List.of("daemon install --dry-run", "daemon status")) {
+            var text = new Shell(directory).run(command.split(" "));
+            var json = new Shell(directory).run((command + " -o json").split(" "));
+
+            assertThat(text.out() + text.err())
+                    .contains(
+                            "Notifications: webhook https://hooks.example.com, command /bin/page",
+                            "Heartbeat: https://ping.example.com")
+                    .doesNotContain("hunter", "add a channel");
+            assertThat(json.out())
+                    .contains(
+                            "\"webhook https://hooks.example.com\"", "\"https://ping.example.com\"")
+                    .doesNotContain("hunter");
+        }
     }
 
     @Test

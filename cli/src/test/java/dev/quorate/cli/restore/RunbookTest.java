@@ -44,6 +44,11 @@ class RunbookTest {
     }
 
     @Test
+    void listsTheDaemonsConfigurationAmongTheThingsToKeep() {
+        assertThat(book).containsPattern("`daemon.yaml`.*keep a copy");
+    }
+
+    @Test
     void destroysOldClusterLastAndWithConfirmation() {
         var lost = book.substring(book.indexOf("## Quorum is lost"), book.indexOf("## Data was"));
 

@@ -11,7 +11,6 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
 import dev.quorate.app.status.model.Condition;
-import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.apply.CertificateValidity;
@@ -24,7 +23,6 @@ import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
@@ -32,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -141,49 +138,6 @@ public record StatusService(
             }
         }
         return rows;
-    }
-
-    /// Returns the status of the daemon. A cluster with unreadable files causes a warning and does
-    /// not hide the others.
-    public DaemonStatus daemon(ProgressListener progress) throws IOException {
-        var directory = clusters.managerState();
-        // One request replaces several for each cluster.
-        directory.stateStore().cache();
-        var daemons =
-                directory.daemons().stream().sorted(Comparator.comparing(Holder::since)).toList();
-        var daemon = daemons.stream().findFirst();
-        var rows = new ArrayList<DaemonStatus.Entry>();
-        for (var name : directory.clusters()) {
-            try {
-                var state = directory.cluster(name).orElseThrow();
-                if (state.record().state() != State.DESTROYED) {
-                    var owner = directory.daemon(state).map(DaemonStatus.Instance::of);
-                    Optional<DaemonDecision> decision = Optional.empty();
-                    if (owner.isPresent() || daemons.isEmpty()) {
-                        decision = state.reconcileStatus().map(DaemonDecision::of);
-                    }
-                    rows.add(
-                            new DaemonStatus.Entry(
-                                    name,
-                                    owner,
-                                    decision,
-                                    owner.isPresent() ? ActiveConditions.read(state) : List.of()));
-                }
-            } catch (OperatorException | IOException e) {
-                warnUnreadable(progress, name, e);
-                rows.add(
-                        new DaemonStatus.Entry(
-                                name, Optional.empty(), Optional.empty(), List.of()));
-            }
-        }
-        return new DaemonStatus(
-                daemon.isPresent(),
-                daemon.map(Holder::pid),
-                daemon.map(Holder::since),
-                daemon.map(Holder::user),
-                directory.stateStore().shared(),
-                daemons.stream().map(DaemonStatus.Instance::of).toList(),
-                rows);
     }
 
     /// Warns that a cluster's files in the state directory cannot be read.

@@ -15,6 +15,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.app.status.ServiceStatus;
@@ -74,6 +75,7 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
             String unit,
             List<String> options,
             List<String> changes,
+            Alerting alerting,
             @JsonIgnore Optional<String> config) {}
 
     /// @param copyCredentials whether to copy the `AWS_*` and proxy variables if a cluster uses S3
@@ -145,6 +147,7 @@ public record DaemonInstaller(Clusters clusters, StoreOpener stores, Machine mac
                 unit,
                 options.lines(),
                 changes,
+                Alerting.ofInstallation(config, root),
                 edited);
     }
 

@@ -8,6 +8,7 @@ import dev.quorate.app.StateService;
 import dev.quorate.app.access.AccessService;
 import dev.quorate.app.activity.ActivityService;
 import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.automation.DaemonStatusService;
 import dev.quorate.app.backup.ArchiveService;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
@@ -301,6 +302,10 @@ public final class Services {
 
     public MemberService members() {
         return new MemberService(localHosts(), changes());
+    }
+
+    public DaemonStatusService daemonStatus() {
+        return new DaemonStatusService(clusters);
     }
 
     public NotificationService notifications() {

@@ -1,5 +1,6 @@
-package dev.quorate.app.status;
+package dev.quorate.app.automation;
 
+import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.DaemonDecision;
 import dev.quorate.manager.state.LockManager.Holder;
@@ -14,6 +15,7 @@ import java.util.Optional;
 /// @param pid the process of the first of `daemons`
 /// @param daemons the active daemons; several only if the state is shared
 /// @param shared whether daemons on several machines can use the state
+/// @param alerting where the daemon of this machine sends notifications and the heartbeat
 public record DaemonStatus(
         boolean running,
         Optional<Long> pid,
@@ -21,7 +23,8 @@ public record DaemonStatus(
         Optional<String> user,
         boolean shared,
         List<Instance> daemons,
-        List<Entry> clusters) {
+        List<Entry> clusters,
+        Alerting alerting) {
     /// The process of an active daemon.
     public record Instance(String machine, long pid) {
         static Instance of(Holder holder) {
