@@ -120,20 +120,28 @@ class SecondAdoptionIT {
     @Test
     void forgottenClusterStartsFromNewerSettingsInItsRepository() throws Exception {
         createProtected();
-        var copy = new InProcessCli(directory.resolve("copy"));
-        var cp =
-                new ProcessBuilder(
-                        "cp", "-aT", quorate.stateRoot().toString(), copy.stateRoot().toString());
-        assertThat(cp.start().waitFor()).isZero();
+        InProcessCli copy = copyOfTheState();
         run("cluster forget prod --yes").expect(0);
-        String newer = spec(copy.stateRoot()).replace("window: 1y", "window: 2y");
-        Path file = Files.writeString(directory.resolve("newer.yaml"), newer);
-        copy.succeed("cluster", "apply", "-c", "prod", "-f", file.toString(), "--yes");
+        apply(copy, "window: 1y", "window: 400d");
+        apply(copy, "window: 400d", "window: 2y");
+        String newer = spec(copy.stateRoot());
 
         CommandRun run = run("cluster adopt prod --yes");
 
         assertThat(run.expect(0).err()).contains("~ backup.retention.window: 1y -> 2y");
         assertThat(spec(quorate.stateRoot())).isEqualTo(newer);
+        run("backup prune -c prod --yes").expect(0);
+    }
+
+    @Test
+    void recipientThatOnlyTheRepositoryNamesNeedsTheClusterName() throws Exception {
+        createProtected();
+        InProcessCli thief = copyOfTheState();
+        run("cluster forget prod --yes").expect(0);
+        apply(thief, RECIPIENT, RECIPIENT + ", " + OTHER_RECIPIENT);
+
+        run("cluster adopt prod --yes")
+                .expectRefusal(7, "this weakens the protection", OTHER_RECIPIENT);
     }
 
     @Test
@@ -244,6 +252,23 @@ class SecondAdoptionIT {
                                         Files.createDirectories(directory.resolve("second")),
                                         RECIPIENT));
         return signer(run("cluster create -f " + file).expect(0));
+    }
+
+    private InProcessCli copyOfTheState() throws IOException, InterruptedException {
+        var copy = new InProcessCli(directory.resolve("copy"));
+        var cp =
+                new ProcessBuilder(
+                        "cp", "-aT", quorate.stateRoot().toString(), copy.stateRoot().toString());
+        assertThat(cp.start().waitFor()).isZero();
+        return copy;
+    }
+
+    private void apply(InProcessCli manager, String before, String after) throws IOException {
+        Path file =
+                Files.writeString(
+                        directory.resolve("changed.yaml"),
+                        spec(manager.stateRoot()).replace(before, after));
+        manager.succeed("cluster", "apply", "-c", "prod", "-f", file.toString(), "--yes");
     }
 
     private ExternalEtcd startEtcd(String name) throws IOException {

@@ -39,6 +39,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -155,6 +156,34 @@ class StatelessDaemonIT {
             quorate.succeed("backup", "now", "-c", "prod", "--wait");
             awaitArchived(put(etcd));
             assertOnlyEncryptedData();
+        }
+    }
+
+    @Test
+    void machineThatOnlyRestoresIgnoresSettingsThatWerePutBack() throws Exception {
+        try (var etcd = startEtcd()) {
+            writeSpec(etcd, "");
+            var first = quorate.start(daemon());
+            await("the first backup", this::backups, backups -> !backups.isEmpty());
+            lose(first);
+            var plain = new HashMap<Path, byte[]>();
+            for (String name : List.of("prod/claim.json", "prod/cluster.json")) {
+                plain.put(store.resolve(name), Files.readAllBytes(store.resolve(name)));
+            }
+            writeSpec(etcd, encryption());
+            var second = quorate.start(daemon());
+            awaitArchived(put(etcd));
+            quorate.succeed("backup", "now", "-c", "prod", "--wait");
+            lose(second);
+            for (var object : plain.entrySet()) {
+                Files.delete(object.getKey());
+                Files.write(object.getKey(), object.getValue());
+            }
+
+            writeSpec(etcd, "");
+            adopt().expect(0);
+
+            assertThat(quorate.succeed("backup", "now", "-c", "prod").out()).contains("encrypted");
         }
     }
 

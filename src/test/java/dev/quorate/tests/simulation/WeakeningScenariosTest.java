@@ -41,6 +41,7 @@ class WeakeningScenariosTest {
 
             assertThat(isEncrypted(story.run("backup now -o json").expect(3))).isTrue();
             story.run(PRUNE).expectRefusal(6, "200d -> 14d", "quorate cluster apply -c prod");
+            assertThat(story.run(PRUNE + " --dry-run").expect(6).toString()).contains("remove");
             assertThat(story.expect("DEGRADED", "SettingsUnconfirmed").toString())
                     .contains("backups stay encrypted for age1");
             assertThat(claimFile(story)).content().contains("200d");
@@ -136,6 +137,65 @@ class WeakeningScenariosTest {
             assertThat(isEncrypted(story.run("backup now -o json").expect(0))).isFalse();
             story.run(PRUNE).expect(0);
         });
+    }
+
+    @Test
+    void confirmationReplacesForgedSettings() throws IOException {
+        Story.play(story -> {
+            story.backUp();
+            forgeSettings(story);
+            story.run(PRUNE).expectRefusal(6, "leaked-key.md");
+
+            story.run("cluster apply").expect(0);
+            story.backUp();
+
+            story.run(PRUNE).expect(0);
+        });
+    }
+
+    @Test
+    void segmentInPlainTextDoesNotHoldUpTheEncryptedArchive() throws IOException {
+        Story.play(story -> {
+            story.run("cluster apply -f " + story.spec(spec -> spec.withRecipients(List.of())))
+                    .expect(0);
+            story.deployment.manager.startDaemon();
+            story.deployment.pass(30);
+            long archived = lastArchived(story);
+
+            forgeSettings(story);
+            story.deployment.pass(90);
+
+            assertThat(lastArchived(story)).isGreaterThan(archived + 60);
+        });
+    }
+
+    @Test
+    void retentionThatGrowsDuringThePromptStopsThePrune() throws IOException {
+        Story.play(story -> {
+            story.backUp();
+            story.deployment.manager.atEachStep((_, prompt) -> {
+                if (prompt) {
+                    Files.writeString(
+                            specFile(story),
+                            Files.readString(specFile(story))
+                                    .replace("window: 14d", "window: 200d"));
+                }
+            });
+
+            story.run(PRUNE).expectRefusal(9, "changed after the plan was made");
+
+            assertThat(story.run("backup list -o json").json().path("items")).hasSize(2);
+        });
+    }
+
+    private static long lastArchived(Story story) throws Exception {
+        return story.run("backup status -o json")
+                .json()
+                .path("items")
+                .valueStream()
+                .mapToLong(range -> range.path("lastRevision").asLong())
+                .max()
+                .orElseThrow();
     }
 
     /// Signs a longer retention and another recipient under the manager's own token.

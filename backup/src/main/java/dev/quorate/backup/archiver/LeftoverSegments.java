@@ -40,7 +40,12 @@ final class LeftoverSegments {
         long inStore = newest.map(Segment::last).orElse(0L);
         if (!taken) {
             last = newest;
-            var left = new ArrayList<>(spool.leftovers(trusted));
+            var left = new ArrayList<LocalSegment>();
+            for (LocalSegment local : spool.leftovers(trusted)) {
+                if (!spool.withholdIfExposed(local)) {
+                    left.add(local);
+                }
+            }
             var changed = new ArrayList<LocalSegment>();
             while (!left.isEmpty() && ending.isEmpty()) {
                 // Read the file before it is queued, because the uploader deletes it.

@@ -28,6 +28,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -51,6 +53,7 @@ final class Spool {
     private final ArrayDeque<LocalSegment> waiting = new ArrayDeque<>();
     private final List<LocalSegment> withheld = new ArrayList<>();
     private final Map<LocalSegment, List<LocalSegment>> parts = new HashMap<>();
+    private final Set<LocalSegment> exposed = ConcurrentHashMap.newKeySet();
     private long bytes;
 
     /// @param store the identity of the destination store
@@ -140,12 +143,23 @@ final class Spool {
         }
     }
 
+    /// Withholds a segment for good if it lacks the repository's recipients, and returns whether it
+    /// did.
+    boolean withholdIfExposed(LocalSegment segment) throws IOException {
+        if (state.settings().admitsRecipients(segment.recipients())) {
+            return false;
+        }
+        exposed.add(segment);
+        withhold(segment);
+        return true;
+    }
+
     /// Queues the withheld segments, for use when their revisions cannot be fetched again.
     void releaseWithheld() {
         lock.lock();
         try {
-            withheld.forEach(this::add);
-            withheld.clear();
+            withheld.stream().filter(segment -> !exposed.contains(segment)).forEach(this::add);
+            withheld.retainAll(exposed);
         } finally {
             lock.unlock();
         }

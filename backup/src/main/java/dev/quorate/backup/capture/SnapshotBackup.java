@@ -174,6 +174,12 @@ public final class SnapshotBackup {
         ScratchDirectory scratch = scratchWithSpaceFor(before.view());
 
         var warnings = new ArrayList<String>();
+        if (!cluster.spec().backup().recipients().isEmpty()
+                && !recipients.texts().equals(cluster.spec().backup().recipients())) {
+            warnings.add(
+                    "the backup is encrypted for the repository's recipients, not the spec's: "
+                            + String.join(", ", recipients.texts()));
+        }
         Optional<OperatorException> onlyAdds =
                 repository.compareManager(cluster, before.prior().earlier());
         recordClusterInStore(lock, before, signer).ifPresent(warnings::add);

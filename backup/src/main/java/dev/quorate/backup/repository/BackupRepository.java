@@ -49,6 +49,7 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.spec.ClusterSpec.RetentionSettings;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.SettingsGate;
@@ -247,7 +248,7 @@ public final class BackupRepository {
 
     /// Returns the settings that a cluster may upload here; see [SettingsGate#release].
     public Optional<SettingsGate.Released> releaseSettings(Cluster cluster) throws IOException {
-        return cluster.state().settings().release(signedSettings(cluster), isConfigured());
+        return cluster.state().settings().release(claims(cluster).settings(), isConfigured());
     }
 
     /// Uploads the escrow, if the spec has one, and then the token. In this order, the store never
@@ -288,9 +289,8 @@ public final class BackupRepository {
     /// @return why this manager may only add objects
     public Optional<OperatorException> compareManager(Cluster cluster, List<Backup> backups)
             throws IOException {
-        Optional<FencingToken> newest =
-                claims(cluster.pki().signer().verifyingKey(), cluster.record().uid())
-                        .newestToken(backups);
+        SignedSettings signed = claims(cluster).settings();
+        Optional<FencingToken> newest = claims(cluster).newestToken(signed, backups);
         Optional<OperatorException> deposed =
                 cluster.state()
                         .claims()
@@ -302,7 +302,7 @@ public final class BackupRepository {
 
         SettingsGate gate = cluster.state().settings();
         Optional<OperatorException> refusal =
-                gate.compare(signedSettings(cluster), isConfigured()).settingsRefusal();
+                gate.compare(signed, isConfigured()).settingsRefusal();
         if (refusal.isEmpty()) {
             refusal = gate.refusal();
         }
@@ -313,10 +313,27 @@ public final class BackupRepository {
     /// those of this repository.
     public AgeRecipients recipients(Cluster cluster) throws IOException {
         SettingsGate gate = cluster.state().settings();
-        if (gate.mayKeepRecipients(cluster.spec())) {
-            var _ = compareManager(cluster, List.of());
+        List<String> own = cluster.spec().backup().recipients();
+        if (!gate.mayKeepRecipients(cluster.spec())) {
+            return new AgeRecipients(own);
         }
-        return new AgeRecipients(cluster.recipients());
+
+        // A new pod, and a machine that only restores, take their token from the store first.
+        var _ = compareManager(cluster, gate.onlyRestores() ? catalog().backups() : List.of());
+        SignedSettings signed =
+                gate.onlyRestores()
+                        ? claims(cluster).currentSettings()
+                        : claims(cluster).settings();
+        List<String> kept = gate.compare(signed, isConfigured()).keptRecipients();
+        return new AgeRecipients(kept.isEmpty() ? own : kept);
+    }
+
+    /// Returns the retention in a cluster's spec. Deletions stop if the spec changes afterward.
+    public RetentionSettings retention(Cluster cluster) throws IOException {
+        if (store instanceof FencedStore fenced) {
+            fenced.beginPruning();
+        }
+        return cluster.spec().backup().retention();
     }
 
     /// Refuses before anything is planned or announced. The store checks each deletion again.
@@ -331,8 +348,8 @@ public final class BackupRepository {
         }
     }
 
-    private SignedSettings signedSettings(Cluster cluster) throws IOException {
-        return claims(cluster.pki().signer().verifyingKey(), cluster.record().uid()).settings();
+    private StoreClaims claims(Cluster cluster) throws IOException {
+        return claims(cluster.pki().signer().verifyingKey(), cluster.record().uid());
     }
 
     private boolean isConfigured() {

@@ -28,7 +28,6 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /// A store in which only the current manager deletes and overwrites. Any other manager keeps adding
@@ -41,6 +40,9 @@ public final class FencedStore implements BackupStore {
     private final VerifyingKey key;
     private final boolean configured;
     private volatile Optional<Compared> lastCompared = Optional.empty();
+
+    /// The spec from which the running prune has its retention.
+    private volatile Optional<StateStamp> prunedBy = Optional.empty();
 
     /// A comparison holds until either side changes.
     private record Compared(
@@ -169,7 +171,7 @@ public final class FencedStore implements BackupStore {
 
     private void requireCurrentRecipients(ObjectSource source, Optional<FencingToken> stored)
             throws IOException {
-        List<String> kept = compareSettings(stored).keptRecipients();
+        SettingsGate.Comparison compared = compareSettings(stored);
         Optional<ClaimConflict> conflict = conflict(stored).filter(ClaimConflict::stopsBackups);
         if (conflict.isPresent()) {
             throw conflict.get()
@@ -178,12 +180,10 @@ public final class FencedStore implements BackupStore {
                             "cannot back up with outdated recipients: " + conflict.get().problem());
         }
 
-        if (source instanceof ClusterData data
-                && !kept.isEmpty()
-                && !Set.copyOf(kept).equals(Set.copyOf(data.recipients()))) {
+        if (source instanceof ClusterData data && !compared.admitsRecipients(data.recipients())) {
             throw ErrorCode.SETTINGS_UNCONFIRMED.error(
                     "cannot upload data that is not encrypted for the repository's recipients, "
-                            + String.join(", ", kept),
+                            + String.join(", ", compared.keptRecipients()),
                     "The backups are unchanged.",
                     Subcommand.BACKUP_NOW.on(state.name()).comment("uses these recipients"));
         }
@@ -229,8 +229,27 @@ public final class FencedStore implements BackupStore {
 
     Optional<OperatorException> deletionRefusal() throws IOException {
         Optional<FencingToken> stored = readClaim();
-        Optional<OperatorException> deposed = refusal(stored);
-        return deposed.isPresent() ? deposed : compareSettings(stored).deletionRefusal();
+        Optional<OperatorException> refusal = refusal(stored);
+        if (refusal.isEmpty()) {
+            refusal = compareSettings(stored).deletionRefusal();
+        }
+        if (refusal.isEmpty()
+                && prunedBy.isPresent()
+                && !state.specStamp().equals(prunedBy.get())) {
+            refusal =
+                    Optional.of(
+                            ErrorCode.CONFLICT.error(
+                                    "pruning stopped: the spec of cluster \"%s\" changed after the plan was made"
+                                            .formatted(state.name()),
+                                    "Nothing has been removed since that change.",
+                                    Subcommand.BACKUP_PRUNE.on(state.name()).with("--dry-run")));
+        }
+        return refusal;
+    }
+
+    /// Stops deletions as soon as the spec changes, because it may then retain more.
+    void beginPruning() throws IOException {
+        prunedBy = Optional.of(state.specStamp());
     }
 
     @Override

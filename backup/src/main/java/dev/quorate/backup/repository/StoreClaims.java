@@ -110,6 +110,22 @@ public record StoreClaims(
         return withoutDocuments();
     }
 
+    /// Like [#settings], but also notices that both documents were put back. It lists the backups.
+    public SignedSettings currentSettings() throws IOException {
+        SignedSettings signed = settings();
+        Optional<FencingToken> newest = newestToken();
+        boolean putBack =
+                signed.token().isPresent()
+                        && newest.isPresent()
+                        && FencingToken.ORDER.compare(signed.token().get(), newest.get()) < 0
+                        && !signed.token()
+                                .get()
+                                .settings()
+                                .recipients()
+                                .equals(newest.get().settings().recipients());
+        return putBack ? withoutDocuments() : signed;
+    }
+
     private static Optional<Version> version(
             String owner, Optional<FencingToken> token, String yaml) {
         if (!token.stream().allMatch(StoreClaims::plausible)) {
@@ -165,10 +181,16 @@ public record StoreClaims(
         return newest(newestSpec(), repository.trusting(trusted).catalog().backups());
     }
 
-    /// Returns the newest token of `claim.json` and these backups. A replaced manager keeps adding
-    /// backups, so the older tokens mean nothing.
-    public Optional<FencingToken> newestToken(List<Backup> backups) throws IOException {
-        return newest(read(), backups);
+    /// Returns the newest token of the signed settings and these backups. A replaced manager keeps
+    /// adding backups, so the older tokens mean nothing.
+    public Optional<FencingToken> newestToken(SignedSettings signed, List<Backup> backups)
+            throws IOException {
+        Optional<FencingToken> ofSettings =
+                signed.newest()
+                        .filter(version -> version.uid().equals(uid))
+                        .flatMap(Version::token);
+        return Stream.concat(ofSettings.stream(), newest(read(), backups).stream())
+                .max(FencingToken.ORDER);
     }
 
     private Optional<FencingToken> newest(Optional<Stored> stored, List<Backup> backups) {
@@ -187,11 +209,11 @@ public record StoreClaims(
     /// @throws OperatorException if the store is a [FencedStore] that does not admit this manager
     public void publish(SettingsGate.Released settings, SigningKey signer)
             throws IOException, InterruptedException {
-        if (read().map(Stored::token).equals(Optional.of(settings.token()))) {
+        var stored = new Stored(uid, settings.token(), settings.publicYaml());
+        if (read().equals(Optional.of(stored))) {
             return;
         }
 
-        var stored = new Stored(uid, settings.token(), settings.publicYaml());
         store.put(key(), ObjectSource.of(SignedJson.write(stored, signer)), PutCondition.ALWAYS);
     }
 }

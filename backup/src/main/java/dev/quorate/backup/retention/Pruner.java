@@ -138,7 +138,6 @@ public final class Pruner {
     /// @throws OperatorException [Failure#REFUSED] if the plan would break the recovery window,
     ///   which indicates a bug in a retention rule
     public PrunePlan plan() throws IOException {
-        backups.requireDeletable();
         return plan(Instant.MAX);
     }
 
@@ -271,6 +270,7 @@ public final class Pruner {
     /// @throws OperatorException [Failure#REFUSED] if the new plan would remove more
     public Result executeConfirmed(PrunePlan confirmed, SnapshotUploader.Gate before)
             throws IOException, InterruptedException {
+        backups.requireDeletable();
         PrunePlan plan = plan();
         if (!plan.isSubsetOf(confirmed)) {
             throw ErrorCode.CONFLICT
@@ -498,6 +498,7 @@ public final class Pruner {
     /// Prunes on a schedule. If the plan is large enough to need confirmation, only its oldest part
     /// is performed.
     public Result run(SnapshotUploader.Gate before) throws IOException, InterruptedException {
+        backups.requireDeletable();
         PrunePlan plan = plan();
         if (plan.nothingToDo()) {
             return Result.NOTHING;

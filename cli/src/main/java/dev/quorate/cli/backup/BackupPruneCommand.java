@@ -1,7 +1,9 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.PruneService;
+import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.DurationOption;
 import dev.quorate.cli.output.ExitCode;
@@ -60,6 +62,9 @@ public final class BackupPruneCommand extends RepositoryCommand {
         }
         try (var scope = openForWriting()) {
             var service = services().pruning(scope);
+            if (!change.dryRun) {
+                service.requireAllowed();
+            }
             var plan = service.plan(keep, window, terminal());
             var result = plan.unapplied(change.dryRun);
             if (!change.dryRun && !plan.details().nothingToDo()) {
@@ -77,7 +82,19 @@ public final class BackupPruneCommand extends RepositoryCommand {
                                         .formatted(problem, scope.name()));
             }
             terminal().print(result, output.format, done -> printResult(plan, done));
+            if (change.dryRun) {
+                failLikeTheRealRun(service);
+            }
             return ExitCode.DONE;
+        }
+    }
+
+    /// The plan comes first, because it shows what a confirmation would delete.
+    private static void failLikeTheRealRun(PruneService service) throws IOException {
+        try {
+            service.requireAllowed();
+        } catch (OperatorException refused) {
+            throw new AfterOutputException(refused);
         }
     }
 

@@ -47,6 +47,8 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.host.fence.Claim;
 import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.observe.MemberView;
@@ -367,6 +369,10 @@ public record AdoptionService(
         }
         baseline.signed()
                 .ifPresent(signed -> found.addAll(SpecDiff.weakenedPolicies(signed, spec)));
+        if (baseline.stored().isPresent() && baseline.signed().isPresent()) {
+            // Only the store attests to these, and a leaked key may have signed them.
+            found.addAll(SpecDiff.newReaders(baseline.stored().get(), baseline.signed().get()));
+        }
         baseline.takeover().ifPresent(earlier -> found.addAll(earlier.signed().weakenings(spec)));
         return SpecDiff.oncePerField(found);
     }
@@ -397,6 +403,9 @@ public record AdoptionService(
         // The point of no return.
         try (Cluster cluster = saveRegistration(plan, takeover, lockTimeout, caller, progress)) {
             record(cluster, "adopt", "cluster adopt " + spec.name(), caller);
+            if (takeover.isEmpty() && plan.baseline().signed().isPresent()) {
+                inheritNewerSettings(cluster);
+            }
             if (takeover.isPresent()) {
                 announceSigningKey(cluster, progress);
             }
@@ -415,6 +424,24 @@ public record AdoptionService(
             turnOnRepair(plan.baseline(), caller, progress);
         }
         return adopted;
+    }
+
+    /// The spec now has the store's settings, so the state continues from their version. Only a
+    /// takeover deposes a manager with a later claim.
+    private void inheritNewerSettings(Cluster cluster) throws IOException {
+        ClaimState claims = cluster.state().claims();
+        try (var store = ClusterStore.open(repositories.stores(), cluster)) {
+            Optional<FencingToken> newest =
+                    store.repository()
+                            .claims(cluster.pki().signer().verifyingKey(), cluster.record().uid())
+                            .newestToken();
+            if (newest.isPresent()
+                    && newest.get().claim().equals(claims.recorded().claim())
+                    && !cluster.state().settings().onlyRestores()) {
+                claims.inheritNextToken(ClaimRecord.Role.NEW_MANAGER);
+                var _ = claims.compare(List.of(ObservedToken.inStore(newest.get())));
+            }
+        }
     }
 
     /// Returns the spec to register. Automatic repair is turned on only once the nodes are claimed.

@@ -147,7 +147,7 @@ public final class SecondaryCopier {
                                 store.repository(),
                                 store.log(cluster),
                                 cluster.pki().signer(),
-                                ClusterStore.retention(cluster),
+                                ClusterStore.retention(store.repository(), cluster),
                                 automation.clock());
                 // A snapshot that is older than a thinned one is never copied again.
                 var done =

@@ -62,9 +62,10 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         return repository.log(cluster.pki().signer().verifyingKey());
     }
 
-    /// Returns the retention policy in the cluster's spec.
-    public static RetentionPolicy retention(Cluster cluster) throws IOException {
-        var settings = cluster.spec().backup().retention();
+    /// Returns the retention policy in the cluster's spec, by which to prune a repository.
+    public static RetentionPolicy retention(BackupRepository repository, Cluster cluster)
+            throws IOException {
+        var settings = repository.retention(cluster);
 
         return new RetentionPolicy(
                 settings.keep(),

@@ -83,7 +83,7 @@ public final class ControlPlaneBackup {
         if (!spec.accessibleHosts().isEmpty()) {
             return escrow;
         }
-        // A repeated adoption adds hosts, but refuses any other change.
+
         return Subcommand.CLUSTER_ADOPT
                 .on(spec.name())
                 .with("--ssh", "USER@HOST,...")

@@ -94,7 +94,7 @@ public record PruneService(InstantSource clock, BackupScope scope) {
     /// Plans a prune. `keep` and `window` override the spec if they are not null.
     public Plan plan(@Nullable Integer keep, @Nullable Duration window, ProgressListener progress)
             throws IOException {
-        var configured = ClusterStore.retention(scope.requireOwnership());
+        var configured = ClusterStore.retention(scope.repository(), scope.requireOwnership());
         var policy =
                 new RetentionPolicy(
                         keep == null ? configured.keep() : keep,
@@ -107,6 +107,11 @@ public record PruneService(InstantSource clock, BackupScope scope) {
             return new Plan(
                     plan, policy, Revisions.of(plan.lostWithinWindow(configured, clock.instant())));
         }
+    }
+
+    /// @throws dev.quorate.OperatorException if this manager may delete nothing in the store
+    public void requireAllowed() throws IOException {
+        scope.repository().requireDeletable();
     }
 
     /// Applies a plan. The lock is taken only now, so a confirmation prompt never blocks a backup.

@@ -26,7 +26,7 @@ record PruneJob(StoreOpener stores, InstantSource clock) implements Job {
                                     opened.repository(),
                                     opened.log(cluster),
                                     cluster.pki().signer(),
-                                    ClusterStore.retention(cluster),
+                                    ClusterStore.retention(opened.repository(), cluster),
                                     clock)
                             .recordingIn(cluster.state())
                             .thinningIn(cluster.state().scratch());

@@ -77,6 +77,7 @@ public record TakeoverPlan(
 
         var weakenings = new ArrayList<>(weakensState);
         weakenings.addAll(SpecDiff.weakenedPolicies(known, spec));
+        weakenings.addAll(SpecDiff.newReaders(known, spec));
         weakenings.addAll(evidence.signed().weakenings(spec));
         return new TakeoverPlan(
                 spec.name(),

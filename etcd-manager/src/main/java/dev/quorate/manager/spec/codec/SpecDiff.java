@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.ClusterSpec.FlushSettings;
 import dev.quorate.manager.spec.ClusterSpec.VerificationSettings;
 import dev.quorate.manager.spec.HostSpec;
@@ -138,6 +139,24 @@ public final class SpecDiff {
         }
         return weakenings(before, after).stream()
                 .filter(change -> !NOT_POLICIES.contains(change.field()))
+                .toList();
+    }
+
+    /// Returns the changes that let another key or another store have the data. They weaken
+    /// protection unless the operator has asked for them.
+    public static List<Change> newReaders(ClusterSpec before, ClusterSpec after) {
+        BackupSettings old = before.backup();
+        BackupSettings now = after.backup();
+        Map<String, Boolean> widened =
+                Map.of(
+                        "backup.encryption.recipients",
+                                !old.recipients().containsAll(now.recipients()),
+                        "backup.escrow.recipients", !old.escrow().containsAll(now.escrow()),
+                        "backup.secondary.store", now.secondary().isPresent(),
+                        "backup.secondary.s3.endpoint", now.secondary().isPresent());
+        return between(before, after).stream()
+                .filter(change -> widened.getOrDefault(change.field(), false))
+                .map(change -> new Change(change.field(), change.before(), change.after(), true))
                 .toList();
     }
 

@@ -68,7 +68,13 @@ public record SettingsGate(StoredClusterState state) {
     public record Comparison(
             Optional<OperatorException> settingsRefusal,
             Optional<OperatorException> deletionRefusal,
-            List<String> keptRecipients) {}
+            List<String> keptRecipients) {
+
+        /// Returns whether data with these recipients may be uploaded.
+        public boolean admitsRecipients(List<String> recipients) {
+            return admits(keptRecipients, recipients);
+        }
+    }
 
     /// Returns what a spec would weaken, compared with the stored spec, even of a forgotten
     /// cluster, and with the repository's settings as of the last [#compare].
@@ -172,6 +178,19 @@ public record SettingsGate(StoredClusterState state) {
         return kept.isEmpty() ? own.backup().recipients() : kept;
     }
 
+    /// Returns whether data with these recipients may be uploaded, as of the last [#compare].
+    public boolean admitsRecipients(List<String> recipients) throws IOException {
+        SettingsInForce inForce = read();
+        if (inForce.signed().isEmpty() && inForce.accepted().isEmpty()) {
+            return true;
+        }
+        return admits(keptRecipients(inForce, storedSpec()), recipients);
+    }
+
+    private static boolean admits(List<String> kept, List<String> recipients) {
+        return kept.isEmpty() || Set.copyOf(kept).equals(Set.copyOf(recipients));
+    }
+
     /// Returns whether the [#recipients] depend on the repository. A manager's own recipients
     /// always apply, so that a leaked signing key cannot replace them.
     public boolean mayKeepRecipients(ClusterSpec own) throws IOException {
@@ -208,22 +227,54 @@ public record SettingsGate(StoredClusterState state) {
     /// @param configured whether this is the store in the spec
     public Comparison compare(SignedSettings signed, boolean configured) throws IOException {
         ClusterSpec own = storedSpec();
-        SettingsInForce inForce = configured ? join(signed, own) : read();
+        if (!configured) {
+            return compareWithOtherStore(signed, own);
+        }
+
+        SettingsInForce inForce = join(signed, own);
         Optional<OperatorException> refusal = refusal(inForce, own);
-
-        Optional<OperatorException> settingsRefusal = refusal;
-        if (configured && refusal.isEmpty()) {
+        if (refusal.isEmpty()) {
             continueFrom(signed, own);
-        } else if (!configured) {
-            // A copy of signed settings weakens nothing, whatever this spec says.
-            settingsRefusal = refusalInOtherStore(signed, inForce, own);
+        }
+        Optional<OperatorException> deletionRefusal = refusal;
+        if (refusal.isEmpty() && signed.unreadable()) {
+            deletionRefusal = Optional.of(unreadable(Subcommand.BACKUP_NOW));
+        }
+        return new Comparison(refusal, deletionRefusal, keptRecipients(inForce, own));
+    }
+
+    /// Such a store may receive a copy of signed settings, whatever the own spec says. It may also
+    /// be the configured one under another address.
+    private Comparison compareWithOtherStore(SignedSettings signed, ClusterSpec own)
+            throws IOException {
+        SettingsInForce inForce = read();
+        Optional<ClusterSpec> theirs =
+                isSuperseded(signed, false) ? Optional.empty() : signed.spec(own);
+        List<SpecDiff.Change> weakened =
+                inForce.confirmation()
+                        .missingFrom(
+                                theirs.map(spec -> SpecDiff.weakenedPolicies(spec, own))
+                                        .orElse(List.of()));
+
+        Optional<OperatorException> settingsRefusal = Optional.empty();
+        if (!weakened.isEmpty() && signed.newest().isPresent()) {
+            settingsRefusal = Optional.of(newerInOtherStore(weakened));
+        }
+        Optional<OperatorException> deletionRefusal = refusal(inForce, own);
+        if (deletionRefusal.isEmpty()) {
+            deletionRefusal = settingsRefusal;
+        }
+        if (deletionRefusal.isEmpty() && signed.unreadable() && signed.newest().isEmpty()) {
+            deletionRefusal = Optional.of(unreadable(Subcommand.BACKUP_COPY));
         }
 
-        Optional<OperatorException> deletionRefusal = refusal.isEmpty() ? settingsRefusal : refusal;
-        if (deletionRefusal.isEmpty() && signed.unreadable()) {
-            deletionRefusal = Optional.of(unreadable(configured));
+        List<String> kept = keptRecipients(inForce, own);
+        if (kept.isEmpty()
+                && mayKeepRecipients(own)
+                && weakened.stream().anyMatch(SpecDiff.Change::concernsEncryption)) {
+            kept = theirs.orElseThrow().backup().recipients();
         }
-        return new Comparison(settingsRefusal, deletionRefusal, keptRecipients(inForce, own));
+        return new Comparison(settingsRefusal, deletionRefusal, kept);
     }
 
     /// Returns why this state may only add backups, as of the last [#compare].
@@ -262,7 +313,7 @@ public record SettingsGate(StoredClusterState state) {
         }
 
         Optional<ClusterSpec> spec = signed.spec(own);
-        if (spec.isEmpty()) {
+        if (spec.isEmpty() || (known.signed().isPresent() && wasPutBack(signed))) {
             return known.withRepository(known.signed(), unknown);
         }
         if (!onlyRestores() && SpecDiff.weakenedPolicies(spec.get(), own).isEmpty()) {
@@ -288,12 +339,21 @@ public record SettingsGate(StoredClusterState state) {
                 && state.claims().recorded().descendsFrom(token.settings());
     }
 
+    /// Returns whether a machine that only restores has already seen a later token.
+    private boolean wasPutBack(SignedSettings signed) throws IOException {
+        FencingToken followed = state.claims().recorded().token();
+        return onlyRestores()
+                && signed.token()
+                        .filter(token -> FencingToken.ORDER.compare(token, followed) < 0)
+                        .isPresent();
+    }
+
     /// A new pod has inherited the store's token. If its spec has other policies, they need a new
     /// version, so that the daemon publishes them and the old pod stops pruning.
     private void continueFrom(SignedSettings signed, ClusterSpec own) throws IOException {
         ClaimState claims = state.claims();
         Optional<SignedSettings.Version> version = signed.newest();
-        Optional<FencingToken> token = version.flatMap(SignedSettings.Version::token);
+        Optional<FencingToken> token = signed.token();
         ClaimRecord record = claims.current();
         if (token.isEmpty()
                 || !version.orElseThrow().uid().equals(state.record().uid())
@@ -310,30 +370,18 @@ public record SettingsGate(StoredClusterState state) {
         claims.recordPublished(token.get());
     }
 
-    private Optional<OperatorException> refusalInOtherStore(
-            SignedSettings signed, SettingsInForce inForce, ClusterSpec own) throws IOException {
-        if (signed.newest().isEmpty() || isSuperseded(signed, false)) {
-            return Optional.empty();
-        }
-        List<SpecDiff.Change> weakened =
-                inForce.confirmation()
-                        .missingFrom(SpecDiff.weakenedPolicies(signed.newest().get().spec(), own));
-        if (weakened.isEmpty()) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                ErrorCode.SETTINGS_UNCONFIRMED.error(
-                        "this store has newer settings than the configured one, so "
-                                + UnconfirmedSettings.warning(state.name(), weakened),
-                        "The backups are unchanged.",
-                        Subcommand.CLUSTER_APPLY
-                                .on(state.name())
-                                .with("-f", "SPEC")
-                                .comment("with the earlier values")));
+    private OperatorException newerInOtherStore(List<SpecDiff.Change> weakened) {
+        return ErrorCode.SETTINGS_UNCONFIRMED.error(
+                "this store has newer settings than the configured one, so "
+                        + UnconfirmedSettings.warning(state.name(), weakened),
+                "The backups are unchanged.",
+                Subcommand.CLUSTER_APPLY
+                        .on(state.name())
+                        .with("-f", "SPEC")
+                        .comment("with the earlier values"));
     }
 
-    private OperatorException unreadable(boolean configured) {
-        Subcommand repair = configured ? Subcommand.BACKUP_NOW : Subcommand.BACKUP_COPY;
+    private OperatorException unreadable(Subcommand repair) {
         return ErrorCode.SETTINGS_UNCONFIRMED.error(
                 "the signed settings of cluster \"%s\" in the store are missing, damaged or not trusted, so Quorate prunes nothing"
                         .formatted(state.name()),

@@ -24,6 +24,10 @@ public record SignedSettings(
     /// @param token empty if the document has none
     public record Version(String uid, Optional<FencingToken> token, ClusterSpec spec) {}
 
+    public Optional<FencingToken> token() {
+        return newest.flatMap(Version::token);
+    }
+
     /// Returns what a spec would weaken. Unreadable settings may have had any retention.
     public List<SpecDiff.Change> weakenings(ClusterSpec desired) {
         var weakenings = new ArrayList<SpecDiff.Change>();

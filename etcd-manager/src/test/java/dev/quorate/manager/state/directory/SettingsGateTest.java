@@ -172,6 +172,23 @@ class SettingsGateTest {
     }
 
     @Test
+    void keepsTheRecipientsOfAStoreThatIsNamedByAnOption() throws IOException {
+        SignedSettings store = publish(manager(ENCRYPTED), SignedSettings.NONE);
+
+        assertThat(manager(DEFAULTS).compare(store, false).keptRecipients()).containsExactly(KEY);
+    }
+
+    @Test
+    void junkBesideTheSettingsOfASecondaryStoreStopsNothing() throws IOException {
+        SettingsGate gate = manager(DEFAULTS);
+        var withJunk =
+                new SignedSettings(publish(gate, SignedSettings.NONE).newest(), true, List.of());
+
+        assertThat(gate.compare(withJunk, false).deletionRefusal()).isEmpty();
+        assertThat(gate.compare(UNREADABLE, false).deletionRefusal()).isPresent();
+    }
+
+    @Test
     void newSigningKeyDropsWhatTheOldOneHasSigned() throws IOException {
         SettingsGate gate = manager(DEFAULTS);
         SignedSettings forged = withSpec(publish(gate, SignedSettings.NONE), ENCRYPTED);
