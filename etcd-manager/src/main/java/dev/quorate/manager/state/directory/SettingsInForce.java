@@ -93,8 +93,10 @@ record SettingsInForce(
         }
 
         // An earlier confirmation covers its own value and stronger ones, but no further step down.
+        // An interrupted registration has left its confirmation, but no spec in force.
         var fields = new TreeSet<>(confirmation.fields());
-        if (replaced.isEmpty()) {
+        if (replaced.isEmpty()
+                && accepted.stream().noneMatch(spec -> outweighs(spec, desired, confirmation))) {
             fields.addAll(confirmed);
         }
         var all = new SettingsConfirmation(fields);

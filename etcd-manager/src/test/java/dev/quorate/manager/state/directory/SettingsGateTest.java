@@ -152,6 +152,19 @@ class SettingsGateTest {
     }
 
     @Test
+    void omissionIsNotCoveredByAnInterruptedRegistration() throws IOException {
+        SignedSettings store = publish(manager(LONGER), SignedSettings.NONE);
+        StoredClusterState interrupted = unregistered();
+        storeFile(interrupted.settings(), LONGER);
+
+        storeFile(interrupted.settings(), DEFAULTS);
+        SettingsGate gate = activate(interrupted);
+
+        assertThat(gate.release(store, true)).isEmpty();
+        assertThat(unconfirmed(gate)).containsExactly(WINDOW);
+    }
+
+    @Test
     void newPodWithOtherPoliciesOutdatesTheOldOne() throws IOException {
         SettingsGate old = manager(DEFAULTS);
         SignedSettings first = publish(old, SignedSettings.NONE);
@@ -244,10 +257,19 @@ class SettingsGateTest {
     }
 
     private SettingsGate manager(String fields) throws IOException {
+        StoredClusterState state = unregistered();
+        state.settings().store(spec(fields), SettingsConfirmation.NONE);
+        return activate(state);
+    }
+
+    private StoredClusterState unregistered() throws IOException {
         StoredClusterState state =
                 ManagerState.open(root.resolve("home-" + ++machines)).newCluster("prod");
         ClusterPki.createSigner(state.pki());
-        state.settings().store(spec(fields), SettingsConfirmation.NONE);
+        return state;
+    }
+
+    private static SettingsGate activate(StoredClusterState state) throws IOException {
         state.write(
                 new ClusterRecord(
                         ClusterRecord.FORMAT,
