@@ -198,6 +198,21 @@ class WeakeningScenariosTest {
                 .orElseThrow();
     }
 
+    @Test
+    void signingKeyIsNotRotatedWhileItsEscrowCannotBeReplaced() throws IOException {
+        Story.play(story -> {
+            keepLonger(story);
+            String fingerprint = story.day.saveFingerprint();
+            Files.writeString(specFile(story), withTwoWeeks(Files.readString(specFile(story))));
+
+            story.run("certs rotate-signing-key")
+                    .expectRefusal(
+                            6, "cannot rotate the signing key", "200d -> 14d", "--leaked-since");
+
+            assertThat(story.day.saveFingerprint()).isEqualTo(fingerprint);
+        });
+    }
+
     /// Signs a longer retention and another recipient under the manager's own token.
     private static void forgeSettings(Story story) throws IOException {
         Path identity = story.deployment.root.resolve("attacker.txt");

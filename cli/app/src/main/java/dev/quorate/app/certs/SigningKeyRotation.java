@@ -207,8 +207,22 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
         try {
             new ClaimService(repositories.stores()).requireCurrent(cluster, progress);
             ClaimService.requireAdmittedByHosts(cluster);
+            if (request.leakedSince().isEmpty()) {
+                requireConfirmedSettings(cluster);
+            }
         } catch (OperatorException deposed) {
             throw deposed.withRemedy(deposed.remedy().or(afterForgery(cluster, request)));
+        }
+    }
+
+    /// The store would keep the escrow that the old key has signed, so the new fingerprint could
+    /// not recover the manager. Replacing a leaked key is more urgent.
+    private static void requireConfirmedSettings(Cluster cluster) throws IOException {
+        Optional<OperatorException> refusal = cluster.state().settings().refusal();
+        if (refusal.isPresent()) {
+            throw refusal.get()
+                    .withProblem("cannot rotate the signing key: " + refusal.get().problem())
+                    .withUnchanged(UNCHANGED);
         }
     }
 
