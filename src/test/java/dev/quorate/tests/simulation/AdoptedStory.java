@@ -93,7 +93,7 @@ final class AdoptedStory {
 
     /// Quorate ignores the loopback URLs of other machines. These addresses exist only in the
     /// model.
-    private static HostSpec withOwnAddress(HostSpec host) {
+    static HostSpec withOwnAddress(HostSpec host) {
         return new HostSpec(
                 host.name(),
                 host.name().replace("h", "192.0.2."),
@@ -104,7 +104,7 @@ final class AdoptedStory {
                 host.localDataDir());
     }
 
-    /// Registers the cluster directly, because `cluster adopt` checks a real connection. Each
+    /// Registers the cluster directly, because `cluster adopt` discovers the nodes over SSH. Each
     /// manager has its own store.
     void adopt(ModelManager adopter, Installation installation, int hosts) throws IOException {
         String endpoints =

@@ -1,5 +1,6 @@
 package dev.quorate.tests.simulation;
 
+import dev.quorate.backup.store.BackupStore;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
@@ -8,7 +9,9 @@ import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.tests.fixture.Directories;
 import dev.quorate.tests.gameday.Application;
 import dev.quorate.tests.gameday.GameDay;
@@ -47,6 +50,7 @@ final class Deployment implements Site, AutoCloseable {
     final SplittableRandom random;
     final ModelTls tls;
     final StoreAudit storeAudit;
+    final EtcdVersion version;
 
     /// The member of each probe that had to wait for its whole timeout.
     final List<MemberId> probesWithoutQuorum = new ArrayList<>();
@@ -80,6 +84,14 @@ final class Deployment implements Site, AutoCloseable {
 
     boolean etcdInstalled = true;
 
+    StoreWrapper stores = (store, _, _) -> store;
+
+    /// Stands between a process and a store that it has opened.
+    interface StoreWrapper {
+        /// @param deposed whether the process runs on the machine [#deposed]
+        BackupStore wrap(BackupStore store, StoreAddress address, boolean deposed);
+    }
+
     /// Changes the files that were copied from a host.
     interface Damage {
         void damage(String host, Path member) throws IOException;
@@ -111,6 +123,7 @@ final class Deployment implements Site, AutoCloseable {
         ManagedSpec spec =
                 new SpecReader(store()).readStored("spec", spec()).orThrow().requireManaged();
         site = new ModelSite(seed, spec.withHosts(spec.hosts().stream().map(hosts).toList()));
+        version = spec.version();
         tls = new ModelTls(site);
         storeAudit = new StoreAudit(site);
     }

@@ -4,6 +4,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.automation.ArchivingService;
 import dev.quorate.app.automation.AutomationService;
 import dev.quorate.app.automation.OldDataWatcher;
+import dev.quorate.app.automation.SecondaryCopier;
 import dev.quorate.app.status.ActiveConditions;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.wiring.Ports;
@@ -77,6 +78,28 @@ final class ModelDaemon {
     /// Starts the periodic comparison of the members' hashes.
     void compareData() {
         start("daemon-compare", (_, automation, state) -> automation.compareData(state));
+    }
+
+    /// Starts the retention job, and the copy to the secondary store.
+    void maintainStores() {
+        start("daemon-retention", ModelDaemon::applyRetention);
+        start(
+                "daemon-copy",
+                (ports, automation, state) -> {
+                    new SecondaryCopier(automation, state).run();
+                    ports.program.clock().pause(SecondaryCopier.INTERVAL);
+                });
+    }
+
+    private static void applyRetention(
+            ModelPorts ports, AutomationService automation, StoredClusterState state)
+            throws IOException, InterruptedException {
+        if (automation.jobs().schedule(state, JobType.RETENTION).isPresent()) {
+            try (var cluster = automation.open(state)) {
+                automation.jobs().runIfDue(cluster, JobType.RETENTION);
+            }
+        }
+        ports.program.clock().pause(TASK_INTERVAL);
     }
 
     private void start(String name, Loop loop) {

@@ -2,6 +2,11 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.OperatorException;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.adoption.AdoptionService;
+import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.tests.fixture.CommandRun;
 import dev.quorate.tests.fixture.InProcessCli;
@@ -18,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 
 /// Runs the real command line on the model's ports, and compares each status with the [Truth].
 final class ModelManager extends Manager {
@@ -34,6 +40,8 @@ final class ModelManager extends Manager {
     private int mishapAt;
     private int effects;
     private StepListener steps = (_, _) -> {};
+    private UnaryOperator<String> answers =
+            printed -> printed.endsWith("[y/N] ") ? "y" : Deployment.CLUSTER;
 
     /// Something that happens in the middle of a command.
     interface Mishap {
@@ -60,6 +68,13 @@ final class ModelManager extends Manager {
     /// Replaces the listener for all later commands.
     void atEachStep(StepListener listener) {
         steps = listener;
+    }
+
+    /// Replaces the operator, who otherwise confirms every prompt.
+    ///
+    /// @param operator maps standard error so far to the answer
+    void answerWith(UnaryOperator<String> operator) {
+        answers = operator;
     }
 
     /// Returns the number of side effects that the last command has reached.
@@ -110,21 +125,18 @@ final class ModelManager extends Manager {
                             model.program.clock(),
                             Map.of("QUORATE_FIRST_PORT", "2501"));
             result.set(
-                    cli.confirming(
+                    cli.execute(
+                            printed -> {
+                                step(model.program, true);
+                                return answers.apply(printed);
+                            },
                             _ -> model.ports(),
-                            Deployment.CLUSTER,
-                            () -> step(model.program, true),
                             command.toArray(String[]::new)));
             if (status) {
                 truths.add(Truth.of(deployment));
             }
         });
-        Instant limit = deployment.site.now().plus(COMMAND_MAX);
-        while (!model.program.exited()) {
-            assertThat(deployment.site.now()).as("the end of %s", command).isBefore(limit);
-            deployment.pass(1);
-        }
-        mishap = Optional.empty();
+        awaitExit(model.program, command);
         CommandRun run = Objects.requireNonNull(result.get());
         if (run.err().contains("The command may have made changes")
                 || (status && !truths.stream().anyMatch(truth -> truth.allows(run)))) {
@@ -135,6 +147,45 @@ final class ModelManager extends Manager {
             deployment.pass(3);
         }
         return run;
+    }
+
+    /// Runs the registration with which `daemon run --spec` begins.
+    CommandRun register(Path spec, Path signingKey) {
+        String command = "daemon run --spec %s --signing-key %s".formatted(spec, signingKey);
+        var model = new ModelPorts(deployment, "command", deposed);
+        var result = new AtomicReference<>(new CommandRun(command, KILLED, "", ""));
+        Map<String, String> variables = Map.of("QUORATE_HOME", stateRoot().toString());
+        effects = 0;
+        model.program.atCrashPoint(() -> beforeEffect(model.program));
+        model.program.start(() -> {
+            try {
+                var _ =
+                        new Services(variables, model.ports())
+                                .adoption()
+                                .register(
+                                        List.of(spec),
+                                        signingKey,
+                                        AdoptionService.Purpose.MANAGE,
+                                        false,
+                                        Caller.of(variables),
+                                        ProgressListener.NONE);
+                result.set(new CommandRun(command, 0, "", ""));
+            } catch (OperatorException failed) {
+                result.set(
+                        new CommandRun(command, failed.failure().exitCode(), "", failed.problem()));
+            }
+        });
+        awaitExit(model.program, List.of(command));
+        return logged(result.get());
+    }
+
+    private void awaitExit(ModelProgram program, List<String> command) {
+        Instant limit = deployment.site.now().plus(COMMAND_MAX);
+        while (!program.exited()) {
+            assertThat(deployment.site.now()).as("the end of %s", command).isBefore(limit);
+            deployment.pass(1);
+        }
+        mishap = Optional.empty();
     }
 
     private void step(ModelProgram command, boolean prompt) {

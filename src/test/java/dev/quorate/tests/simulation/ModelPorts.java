@@ -6,7 +6,10 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.adoption.ConnectionCheck;
+import dev.quorate.app.adoption.EtcdChecks;
 import dev.quorate.app.wiring.Ports;
+import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ForwardingStore;
@@ -19,8 +22,10 @@ import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Platform;
 import dev.quorate.manager.simulation.Keyspace;
+import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.ModelSite;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -32,6 +37,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -75,10 +81,14 @@ final class ModelPorts {
                                 program.nodes(
                                         deployment.owner.orElseThrow(), manager, this::copyData)),
                 root -> new ManagerState(root, new ModelState(new FileStateStore(root), program)),
-                (address, settings) -> new Store(Stores.open(address, settings)),
+                (address, settings) ->
+                        new Store(
+                                deployment.stores.wrap(
+                                        Stores.open(address, settings), address, deposed)),
                 new Installer(),
                 (_, snapshot, _) -> new Etcdutl(snapshot),
                 () -> deployment.starved,
+                new Checks(),
                 deployment.random);
     }
 
@@ -154,6 +164,27 @@ final class ModelPorts {
             program.beforeEffect();
             deployment.storeAudit.destroying(key, deposed);
             super.delete(key);
+        }
+    }
+
+    /// Reports the first serving member, whatever the endpoints are.
+    private final class Checks implements EtcdChecks {
+        @Override
+        public ConnectionCheck.Result connection(ExternalSpec spec) {
+            MemberImage member = deployment.site.served(deployment.serving().getFirst());
+            return new ConnectionCheck.Result(
+                    member.clusterId(),
+                    deployment.version,
+                    member.members().size(),
+                    member.keys().revision(),
+                    MemberFiles.database(member).array().length,
+                    List.of());
+        }
+
+        @Override
+        public ConnectionCheck.Result keyspace(
+                ExternalSpec spec, ConnectionCheck.Result found, ScratchDirectory scratch) {
+            return found;
         }
     }
 

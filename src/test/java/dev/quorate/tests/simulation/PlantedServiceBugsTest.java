@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashSet;
 import java.util.List;
 
 import javax.tools.ToolProvider;
@@ -23,8 +24,7 @@ import javax.tools.ToolProvider;
 /// Plants a bug in the source of a real service, and requires that a scenario fails.
 class PlantedServiceBugsTest {
     /// @param file the class below `dev.quorate.app`, or `plan/` and a class of the planner
-    /// @param scenario a method of `test`
-    record Bug(String file, String right, String wrong, Class<?> test, String scenario) {
+    record Edit(String file, String right, String wrong) {
         boolean inPlanner() {
             return file.startsWith("plan/");
         }
@@ -35,6 +35,17 @@ class PlantedServiceBugsTest {
                             ? "etcd-manager/src/main/java/dev/quorate/manager"
                             : "cli/app/src/main/java/dev/quorate/app";
             return Path.of(System.getProperty("quorate.root"), directory, file + ".java");
+        }
+    }
+
+    /// @param scenario a method of `test`
+    record Bug(List<Edit> edits, Class<?> test, String scenario) {
+        Bug(String file, String right, String wrong, Class<?> test, String scenario) {
+            this(List.of(new Edit(file, right, wrong)), test, scenario);
+        }
+
+        boolean inPlanner() {
+            return edits.stream().anyMatch(Edit::inPlanner);
         }
     }
 
@@ -214,23 +225,69 @@ class PlantedServiceBugsTest {
                 .hasMessageStartingWith(invariant + ": ");
     }
 
+    /// The adoption starts from the defaults, and gets past the gate without asking.
+    @Test
+    void adoptionThatReturnsToTheDefaultsDeletesBackups(@TempDir Path directory)
+            throws IOException {
+        var bug =
+                new Bug(
+                        List.of(
+                                new Edit(
+                                        "adoption/Baseline",
+                                        "signed.or(() -> stored).orElseGet(",
+                                        "signed.or(() -> stored.filter(_ -> active)).orElseGet("),
+                                new Edit(
+                                        "adoption/AdoptionService",
+                                        "weakenings(beforeOptIn(spec), baseline),",
+                                        "List.of(),"),
+                                new Edit(
+                                        "adoption/AdoptionService",
+                                        "Trust trust = plan.baseline().trust();",
+                                        "Trust trust = plan.baseline().trust(); caller ="
+                                            + " caller.confirming(dev.quorate.manager.state.directory.SettingsConfirmation.of(weakenings(spec,"
+                                            + " plan.baseline())));")),
+                        SettingsSimulationTest.class,
+                        "adoptionAfterForgettingKeepsTheRetention");
+        compile(bug, directory);
+
+        assertThatThrownBy(() -> play(bug, directory))
+                .rootCause()
+                .hasMessageContaining("chosen-retention: ");
+    }
+
+    /// The machine registers as a manager, and its file counts as a confirmation of what it omits.
+    @Test
+    void machineForRestoresThatActsAsAManagerWritesPlainText(@TempDir Path directory)
+            throws IOException {
+        var bug =
+                new Bug(
+                        "adoption/AdoptionService",
+                        "registerToRestore(spec, key, Map.of())",
+                        "register(spec, key, Set.of(\"backup.encryption.recipients\","
+                                + " \"backup.escrow.recipients\", \"backup.secondary.store\","
+                                + " \"backup.retention.window\"))",
+                        SettingsSimulationTest.class,
+                        "machineThatOnlyRestoresEncryptsItsBackups");
+        compile(bug, directory);
+
+        assertThatThrownBy(() -> play(bug, directory))
+                .rootCause()
+                .hasMessageContainingAll("chosen-readers: ", "restore-only: ");
+    }
+
     private static void compile(Bug bug, Path directory) throws IOException {
-        String source = Files.readString(bug.source());
-        assertThat(source).containsOnlyOnce(bug.right());
-        Path planted =
-                Files.writeString(
-                        directory.resolve(bug.source().getFileName()),
-                        source.replace(bug.right(), bug.wrong()));
+        var arguments = new LinkedHashSet<>(List.of("-proc:none", "-d", directory.toString()));
+        for (Edit edit : bug.edits()) {
+            Path planted = directory.resolve(edit.source().getFileName());
+            String source = Files.readString(Files.exists(planted) ? planted : edit.source());
+            assertThat(source).containsOnlyOnce(edit.right());
+            Files.writeString(planted, source.replace(edit.right(), edit.wrong()));
+            arguments.add(planted.toString());
+        }
+
         assertThat(
                         ToolProvider.getSystemJavaCompiler()
-                                .run(
-                                        null,
-                                        null,
-                                        null,
-                                        "-proc:none",
-                                        "-d",
-                                        directory.toString(),
-                                        planted.toString()))
+                                .run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
     }
 

@@ -20,6 +20,8 @@ final class StoreAudit {
     private final Set<List<String>> retiredRecipients = ConcurrentHashMap.newKeySet();
     private final Set<String> retiredKeys = ConcurrentHashMap.newKeySet();
 
+    private boolean eitherManager;
+
     StoreAudit(ModelSite site) {
         this.site = site;
     }
@@ -38,8 +40,13 @@ final class StoreAudit {
         retiredRecipients.clear();
     }
 
+    /// Records that the second machine may take over.
+    void allowEitherManager() {
+        eitherManager = true;
+    }
+
     void destroying(ObjectKey key, boolean deposed) {
-        if (deposed) {
+        if (deposed && !eitherManager) {
             site.violate("a replaced manager deletes or overwrites " + key);
         }
     }

@@ -77,6 +77,11 @@ public final class ModelSite implements AutoCloseable {
         return world.wall();
     }
 
+    /// Moves the wall clock ahead. Nothing happens in the skipped time.
+    public void skip(Duration time) {
+        world.jumpClock(time);
+    }
+
     /// Lets the processes and Raft run.
     public void pass(Duration time) {
         world.timeline().runUntil(world.now() + time.toNanos());

@@ -121,6 +121,7 @@ public record AdoptionService(
         SpecLoader loader,
         Repositories repositories,
         ClusterBinaries binaries,
+        EtcdChecks etcdChecks,
         InstantSource clock) {
     private static final String NOT_REGISTERED = "Nothing was registered.";
 
@@ -640,9 +641,9 @@ public record AdoptionService(
                         file, secret.getValue().getBytes(StandardCharsets.UTF_8));
             }
             ExternalSpec connection = connection(spec).withFiles(staged);
-            return KeyspaceCheck.run(
+            return etcdChecks.keyspace(
                     connection,
-                    ConnectionCheck.run(connection, clock),
+                    etcdChecks.connection(connection),
                     ScratchDirectory.at(clusters.managerState().scratch()));
         } catch (OperatorException failed) {
             String problem = failed.problem();
@@ -1004,7 +1005,8 @@ public record AdoptionService(
             // Hosts can be added while etcd is down, which is when a restore needs them.
             if (!connection(desired.requireExternal())
                     .equals(connection(current.requireExternal()))) {
-                ConnectionCheck.run(desired.requireExternal(), clock)
+                etcdChecks
+                        .connection(desired.requireExternal())
                         .warnings()
                         .forEach(progress::warning);
             }

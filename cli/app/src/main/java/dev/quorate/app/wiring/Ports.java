@@ -4,6 +4,7 @@ import dev.quorate.Clock;
 import dev.quorate.ProcessorTime;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.EtcdInstaller;
+import dev.quorate.app.adoption.EtcdChecks;
 import dev.quorate.app.backup.ClaimService;
 import dev.quorate.app.rescue.CopiedDataReader;
 import dev.quorate.backup.repository.Stores;
@@ -32,6 +33,7 @@ public record Ports(
         EtcdInstaller installer,
         RestoreTool restoreTool,
         ProcessorTime processor,
+        EtcdChecks etcdChecks,
         RandomGenerator ids) {
     public Ports {
         connector =
@@ -52,6 +54,7 @@ public record Ports(
                 (binaries, snapshot, justVerified) ->
                         EtcdutlRestore.forSnapshot(binaries, snapshot, justVerified),
                 ProcessorTime.SYSTEM,
+                new EtcdChecks.OverNetwork(clock),
                 () -> new SecureRandom().nextLong());
     }
 

@@ -177,7 +177,8 @@ public final class Services {
     }
 
     public AdoptionService adoption() {
-        return new AdoptionService(clusters, specs(), repositories(), clusterBinaries(), clock());
+        return new AdoptionService(
+                clusters, specs(), repositories(), clusterBinaries(), ports.etcdChecks(), clock());
     }
 
     public ArchiveService archive(BackupScope scope) {

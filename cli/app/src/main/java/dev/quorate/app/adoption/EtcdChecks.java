@@ -1,0 +1,33 @@
+package dev.quorate.app.adoption;
+
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.manager.spec.ExternalSpec;
+
+import java.io.IOException;
+import java.time.InstantSource;
+
+/// The checks of an external cluster that open their own connections. A simulation replaces them.
+public interface EtcdChecks {
+    /// See [ConnectionCheck#run].
+    ConnectionCheck.Result connection(ExternalSpec spec) throws InterruptedException;
+
+    /// See [KeyspaceCheck#run].
+    ConnectionCheck.Result keyspace(
+            ExternalSpec spec, ConnectionCheck.Result found, ScratchDirectory scratch)
+            throws IOException, InterruptedException;
+
+    /// Connects to the real endpoints.
+    record OverNetwork(InstantSource clock) implements EtcdChecks {
+        @Override
+        public ConnectionCheck.Result connection(ExternalSpec spec) throws InterruptedException {
+            return ConnectionCheck.run(spec, clock);
+        }
+
+        @Override
+        public ConnectionCheck.Result keyspace(
+                ExternalSpec spec, ConnectionCheck.Result found, ScratchDirectory scratch)
+                throws IOException, InterruptedException {
+            return KeyspaceCheck.run(spec, found, scratch);
+        }
+    }
+}
