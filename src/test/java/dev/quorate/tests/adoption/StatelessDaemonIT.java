@@ -149,9 +149,10 @@ class StatelessDaemonIT {
                     .contains("RestoreOnly")
                     .doesNotContain("daemon install");
             assertThat(laptop.succeed("cluster", "take-over", "-c", "prod", "--dry-run").err())
-                    .contains(
-                            "this weakens the protection of cluster \"prod\":"
-                                    + " backup.encryption.recipients");
+                    .contains("Backups    encrypted for age1")
+                    .doesNotContain("weakens");
+            assertThat(laptop.succeed("cluster", "adopt", "-c", "prod", "--dry-run").err())
+                    .doesNotContain("not encrypted");
             assertThat(claim).hasContent(settings);
             quorate.succeed("backup", "now", "-c", "prod", "--wait");
             awaitArchived(put(etcd));

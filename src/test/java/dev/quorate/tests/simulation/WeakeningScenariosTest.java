@@ -80,6 +80,40 @@ class WeakeningScenariosTest {
     }
 
     @Test
+    void secondTakeoverLoadsTheRecipientsThatAnOutageHadHidden() throws IOException {
+        Story.play(story -> {
+            story.adopt();
+            String first = AgeKeys.recipientOf(story.deployment.root.resolve("identity.txt"));
+            String second = AgeKeys.recipientOf(story.deployment.root.resolve("recovery.txt"));
+            story.run(
+                            "cluster apply -f "
+                                    + changedSpec(
+                                            story,
+                                            yaml ->
+                                                    yaml.replace(
+                                                            "  backup:\n",
+                                                            "  backup:\n    encryption: {recipients: [%s]}\n"
+                                                                    .formatted(first))))
+                    .expect(0);
+            Path copy = story.deployment.root.resolve("copy");
+            story.deployment.manager.copyState(copy);
+            story.run("cluster apply -f " + changedSpec(story, yaml -> yaml.replace(first, second)))
+                    .expect(0);
+            String newer = Files.readString(specFile(story));
+            story.deployment.manager.rollBackState(copy);
+            try (Closeable _ = story.deployment.unmountStore()) {
+                story.run("cluster take-over").expect(3);
+            }
+            story.run("backup now").expectRefusal(6, "quorate cluster take-over -c prod");
+
+            story.run("cluster take-over").expect(0);
+
+            assertThat(specFile(story)).hasContent(newer);
+            story.run("backup now").expect(0);
+        });
+    }
+
+    @Test
     void outdatedStateWithoutRecipientsUsesTheSignedOnes() throws IOException {
         Story.play(story -> {
             Path encrypted =

@@ -50,7 +50,7 @@ public record CurrentLineage(
     /// @param archivedRevision the end of the archive, if etcd has compacted it
     public record Unverified(long revision, Instant at, Optional<Long> archivedRevision) {
         public String message() {
-            return "continuity after revision %d is unverified: etcd compacted that revision before the next backup, so a rollback outside Quorate cannot be ruled out"
+            return "continuity after revision %d is unverified: the next backup could not be compared with that revision, as after a compaction or a takeover, so a rollback outside Quorate cannot be ruled out"
                     .formatted(revision);
         }
     }

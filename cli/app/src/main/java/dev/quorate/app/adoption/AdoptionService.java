@@ -624,8 +624,11 @@ public record AdoptionService(
         return baseline.stored().isPresent() ? "this manager's" : "the default";
     }
 
-    private static boolean encrypted(ClusterSpec spec) {
-        return !spec.backup().recipients().isEmpty();
+    /// A machine that only restores uses the repository's recipients.
+    private boolean encrypted(ClusterSpec spec) throws IOException {
+        SettingsGate gate = clusters.managerState().clusterDirectory(spec.name()).settings();
+        return !(gate.onlyRestores() ? gate.recipients(spec) : spec.backup().recipients())
+                .isEmpty();
     }
 
     /// Uses temporary files for new secrets, so that a failed check leaves nothing behind.

@@ -8,6 +8,7 @@ import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecResult;
@@ -97,15 +98,35 @@ record TakeoverEvidence(
                 notCompared);
     }
 
-    /// Returns the stored spec if it follows the manager's settings.
+    /// Returns the stored spec if it follows the manager's settings. After a takeover during an
+    /// outage, the manager has the higher claim, but the store still refuses its settings.
     Optional<StoreClaims.Stored> specAfter(ClaimRecord own) {
         return spec.filter(stored ->
                 !own.descendsFrom(stored.token().settings())
-                        && FencingToken.ORDER.compare(stored.token(), own.token()) >= 0);
+                        && (FencingToken.ORDER.compare(stored.token(), own.token()) >= 0
+                                || (!own.admits(stored.token())
+                                        && isNewestInStore(stored.token()))));
+    }
+
+    private boolean isNewestInStore(FencingToken token) {
+        return tokens.stream()
+                .filter(ObservedToken::fromStore)
+                .allMatch(seen -> FencingToken.ORDER.compare(seen.token(), token) <= 0);
     }
 
     /// Returns the spec with which the manager continues. The store has no hooks, so they are kept.
     ClusterSpec newestSpec(ClaimRecord own, ClusterSpec known, ManagerState directory) {
+        if (own.role() == ClaimRecord.Role.RESTORE_ONLY && signed.newest().isPresent()) {
+            // This machine has its own paths, but its policies have never been in force.
+            ClusterSpec manager = signed.newest().get().spec();
+            return new AdoptedSpec(
+                            known.name(),
+                            known.requireExternal(),
+                            manager.policies(),
+                            known.replacement())
+                    .withStores(known.backup().store(), manager.backup().secondary());
+        }
+
         return specAfter(own)
                 .map(stored ->
                         new SpecReader(directory.store())

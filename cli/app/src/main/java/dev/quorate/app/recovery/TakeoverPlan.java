@@ -76,8 +76,10 @@ public record TakeoverPlan(
         }
 
         var weakenings = new ArrayList<>(weakensState);
-        weakenings.addAll(SpecDiff.weakenedPolicies(known, spec));
-        weakenings.addAll(SpecDiff.newReaders(known, spec));
+        if (own.role() != ClaimRecord.Role.RESTORE_ONLY) {
+            weakenings.addAll(SpecDiff.weakenedPolicies(known, spec));
+            weakenings.addAll(SpecDiff.newReaders(known, spec));
+        }
         weakenings.addAll(evidence.signed().weakenings(spec));
         return new TakeoverPlan(
                 spec.name(),

@@ -38,7 +38,12 @@ public final class SpecDiff {
     /// These say where the members and the backups are. Two machines may differ in them, and no
     /// backup is deleted or exposed because of them.
     private static final Set<String> NOT_POLICIES =
-            Set.of("members", "replacement.automatic", "backup.store", "backup.s3.endpoint");
+            Set.of(
+                    "members",
+                    "replacement.automatic",
+                    "backup.store",
+                    "backup.s3.endpoint",
+                    "backup.secondary.s3.endpoint");
 
     private static final String UNKNOWN = "unknown";
 
@@ -266,7 +271,9 @@ public final class SpecDiff {
                     after.managed().filter(spec -> !spec.replacement().automatic()).isPresent();
             // The existing backups stay behind, so the recovery window starts again.
             case "backup.store", "backup.s3.endpoint" -> true;
-            case "backup.secondary.store" -> now.secondary().isEmpty();
+            case "backup.secondary.store" -> old.secondary().isPresent();
+            case "backup.secondary.s3.endpoint" ->
+                    old.secondary().isPresent() && now.secondary().isPresent();
             case "backup.encryption.recipients" -> !now.recipients().containsAll(old.recipients());
             case "backup.escrow.recipients" -> !now.escrow().containsAll(old.escrow());
             case "backup.snapshots.enabled" -> now.snapshots().isEmpty();

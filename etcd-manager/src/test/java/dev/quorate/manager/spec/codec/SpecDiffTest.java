@@ -23,6 +23,19 @@ class SpecDiffTest {
         return new SpecReader(Path.of("/store")).read("prod.yaml", text, SpecOrigin.USER).orThrow();
     }
 
+    @Test
+    void anotherSecondaryStoreWeakensProtection() {
+        String backup = "backup: {secondary: {store: 'file:///srv/%s'}}";
+        String host = "{name: a, address: 192.0.2.1}";
+
+        assertThat(
+                        SpecDiff.weakenings(
+                                spec(host, backup.formatted("a")),
+                                spec(host, backup.formatted("b"))))
+                .extracting(SpecDiff.Change::field)
+                .containsExactly("backup.secondary.store");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
