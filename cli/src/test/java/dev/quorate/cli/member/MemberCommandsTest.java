@@ -339,7 +339,7 @@ class MemberCommandsTest {
     @Test
     void doesNotOverwriteSpecChangedDuringConfirmation() throws IOException {
         try (var _ = serve(3)) {
-            var changed = spec().withMembers(2);
+            var changed = spec().withFlags(Map.of("max-txn-ops", "256"));
             var answers =
                     new BufferedReader(Reader.nullReader()) {
                         @Override
