@@ -76,7 +76,7 @@ final class SettingsDay {
     private final Path signingKey;
 
     /// Never chosen. The operator names it only where that drops a recipient.
-    private final Path stranger;
+    private final Path foreignKey;
 
     /// The operator's newest choice, which includes all earlier ones.
     private SettingsFile wanted = SettingsFile.ALL_OMITTED;
@@ -127,7 +127,7 @@ final class SettingsDay {
         audit = new SettingsAudit(deployment);
         machines = List.of(deployment.manager, deployment.deposed);
         signingKey = deployment.root.resolve("signing-key.pem");
-        stranger = audit.newIdentity("stranger");
+        foreignKey = audit.newIdentity("foreign");
     }
 
     List<String> violations() {
@@ -439,7 +439,7 @@ final class SettingsDay {
 
     private SettingsFile fileForRestore() {
         if (audit.published().encrypts() && random.nextInt(4) == 0) {
-            return wanted.withRetention(2, 1).withReaders(List.of(stranger));
+            return wanted.withRetention(2, 1).withReaders(List.of(foreignKey));
         }
         return withOmissions();
     }
@@ -484,7 +484,7 @@ final class SettingsDay {
         deployment.pass(DAEMON_SECONDS);
     }
 
-    /// An edit is no confirmation. It names no stranger, because a manager's recipients always
+    /// An edit is no confirmation. It names no foreign key, because a manager's recipients always
     /// apply.
     private void editByHand(ModelManager machine) throws IOException {
         SettingsFile settings = random.nextBoolean() ? withOmissions() : wanted.withRetention(2, 1);
@@ -513,10 +513,10 @@ final class SettingsDay {
     private SettingsFile weakened(ModelManager machine) {
         var choices = new ArrayList<>(List.of(wanted.withRetention(2, 1)));
         if (audit.state(machine).accepted().encrypts()) {
-            choices.add(wanted.withReaders(List.of(stranger)));
+            choices.add(wanted.withReaders(List.of(foreignKey)));
         }
         if (!audit.storeDown()) {
-            choices.add(wanted.withEscrowReaders(List.of(stranger)));
+            choices.add(wanted.withEscrowReaders(List.of(foreignKey)));
         }
         return pick(choices);
     }

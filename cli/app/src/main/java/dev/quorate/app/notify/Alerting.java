@@ -54,7 +54,7 @@ public record Alerting(
         }
         return new Alerting(
                 destinations,
-                List.of("the daemon notifies nobody when backups fail or quorum is lost"),
+                List.of("the daemon sends no notification when backups fail or quorum is lost"),
                 Optional.of(
                         Remedy.check(
                                 "unless Prometheus alerts you, add a channel to %s, and restart the daemon"
