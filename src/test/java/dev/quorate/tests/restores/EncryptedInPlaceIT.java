@@ -3,6 +3,7 @@ package dev.quorate.tests.restores;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.StoredSpec;
 import dev.quorate.tests.inspection.EncryptionFixture;
 
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,7 @@ class EncryptedInPlaceIT {
         assertThat(quorate.succeed(restore).err()).contains("can be restored from backup");
 
         var spec = quorate.cluster("dev", "3.6.16").directory().resolve("cluster.yaml");
-        Files.writeString(
+        StoredSpec.writeConfirmed(
                 spec,
                 Files.readString(spec)
                         .replace(

@@ -11,6 +11,7 @@ import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
 import dev.quorate.tests.fixture.S3Server;
+import dev.quorate.tests.fixture.StoredSpec;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -134,7 +135,7 @@ class ConditionsIT {
             var store =
                     "  backup:\n    store: s3://conditions/dev\n    s3: {endpoint: \"%s\", region: eu-1, pathStyle: true}\n"
                             .formatted(proxy.endpoint());
-            Files.writeString(
+            StoredSpec.writeConfirmed(
                     file,
                     Files.readString(file)
                             .replaceFirst("(?m)^    store: .*\n", "")

@@ -3,6 +3,7 @@ package dev.quorate.tests.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.StoredSpec;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ class DaemonShutdownFlushIT {
         var file = scheduled.cluster().directory().resolve("cluster.yaml");
         var spec = Files.readString(file);
         assertThat(spec).contains("flushEvery: 1s", "rpo: 10s");
-        Files.writeString(
+        StoredSpec.writeConfirmed(
                 file,
                 spec.replace("flushEvery: 1s", "flushEvery: 1h").replace("rpo: 10s", "rpo: 1h"));
         var daemon = scheduled.startDaemon();

@@ -7,6 +7,7 @@ import dev.quorate.tests.fixture.InProcessCli;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.Quorate;
 import dev.quorate.tests.fixture.RunningCommand;
+import dev.quorate.tests.fixture.StoredSpec;
 
 import org.awaitility.Awaitility;
 
@@ -41,7 +42,7 @@ public record ScheduledCluster(Quorate quorate, ManagedCluster cluster) {
         var file = cluster.directory().resolve("cluster.yaml");
         var spec = Files.readString(file);
         assertThat(spec).contains("cron: \"0 * * * *\"", "flushEvery: 5s");
-        Files.writeString(
+        StoredSpec.writeConfirmed(
                 file,
                 spec.replace("cron: \"0 * * * *\"", "cron: \"%s\"".formatted(cron))
                                 .replace("flushEvery: 5s", "flushEvery: 1s")

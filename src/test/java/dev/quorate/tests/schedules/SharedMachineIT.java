@@ -30,6 +30,7 @@ import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.tests.fixture.ManagedCluster;
 import dev.quorate.tests.fixture.MemberProcess;
 import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.fixture.StoredSpec;
 import dev.quorate.tests.fixture.Volume;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -71,7 +72,7 @@ class SharedMachineIT {
             var member = dev.cluster().process("local-1");
             var store = Files.createDirectory(directory.resolve("store"));
             var spec = dev.cluster().directory().resolve("cluster.yaml");
-            Files.writeString(
+            StoredSpec.writeConfirmed(
                     spec,
                     Files.readString(spec)
                             .replace("  backup:", "  backup:\n    store: file://" + store)

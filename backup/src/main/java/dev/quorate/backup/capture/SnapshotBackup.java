@@ -168,11 +168,13 @@ public final class SnapshotBackup {
         Instant begun = clock.instant();
         SigningKey signer = cluster.pki().signer();
         requireOwnStore(store, signer);
-        AgeRecipients recipients = checkedRecipients();
         BeforeSnapshot before = observe(store, signer);
         var _ = V2Keys.refresh(cluster, before.view());
         ScratchDirectory scratch = scratchWithSpaceFor(before.view());
 
+        Optional<OperatorException> onlyAdds =
+                repository.compareManager(cluster, before.prior().earlier());
+        AgeRecipients recipients = checkedRecipients();
         var warnings = new ArrayList<String>();
         if (!cluster.spec().backup().recipients().isEmpty()
                 && !recipients.texts().equals(cluster.spec().backup().recipients())) {
@@ -180,8 +182,6 @@ public final class SnapshotBackup {
                     "the backup is encrypted for the repository's recipients, not the spec's: "
                             + String.join(", ", recipients.texts()));
         }
-        Optional<OperatorException> onlyAdds =
-                repository.compareManager(cluster, before.prior().earlier());
         recordClusterInStore(lock, before, signer).ifPresent(warnings::add);
         if (onlyAdds.isEmpty()) {
             publishSettings(lock, store).ifPresent(warnings::add);

@@ -47,6 +47,7 @@ import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.fence.ClaimConflict;
+import dev.quorate.manager.host.fence.ClaimRecord;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.spec.ClusterSpec.RetentionSettings;
@@ -248,7 +249,7 @@ public final class BackupRepository {
 
     /// Returns the settings that a cluster may upload here; see [SettingsGate#release].
     public Optional<SettingsGate.Released> releaseSettings(Cluster cluster) throws IOException {
-        return cluster.state().settings().release(claims(cluster).settings(), isConfigured());
+        return cluster.state().settings().release(documents(cluster).signed(), isConfigured());
     }
 
     /// Uploads the escrow, if the spec has one, and then the token. In this order, the store never
@@ -276,7 +277,7 @@ public final class BackupRepository {
             return problem;
         }
 
-        claims(key.verifyingKey(), cluster.record().uid()).publish(settings, key);
+        claims(cluster).publish(settings, documents(cluster).claim(), key);
         if (configured && problem.isEmpty()) {
             state.settings().recordPublished(settings);
         }
@@ -289,8 +290,11 @@ public final class BackupRepository {
     /// @return why this manager may only add objects
     public Optional<OperatorException> compareManager(Cluster cluster, List<Backup> backups)
             throws IOException {
-        SignedSettings signed = claims(cluster).settings();
-        Optional<FencingToken> newest = claims(cluster).newestToken(signed, backups);
+        StoreClaims.Documents documents =
+                store instanceof FencedStore fenced
+                        ? fenced.readDocuments()
+                        : claims(cluster).documents();
+        Optional<FencingToken> newest = claims(cluster).newestToken(documents, backups);
         Optional<OperatorException> deposed =
                 cluster.state()
                         .claims()
@@ -302,7 +306,7 @@ public final class BackupRepository {
 
         SettingsGate gate = cluster.state().settings();
         Optional<OperatorException> refusal =
-                gate.compare(signed, isConfigured()).settingsRefusal();
+                gate.compare(documents.signed(), isConfigured()).settingsRefusal();
         if (refusal.isEmpty()) {
             refusal = gate.refusal();
         }
@@ -318,12 +322,15 @@ public final class BackupRepository {
             return new AgeRecipients(own);
         }
 
-        // A new pod, and a machine that only restores, take their token from the store first.
-        var _ = compareManager(cluster, gate.onlyRestores() ? catalog().backups() : List.of());
-        SignedSettings signed =
-                gate.onlyRestores()
-                        ? claims(cluster).currentSettings()
-                        : claims(cluster).settings();
+        SignedSettings signed = documents(cluster).signed();
+        if (gate.onlyRestores()) {
+            // No fencing token protects this machine from settings that were put back.
+            var _ = compareManager(cluster, catalog().backups());
+            signed = claims(cluster).currentSettings();
+        } else if (cluster.state().claims().recorded().role() == ClaimRecord.Role.NEW_MANAGER) {
+            // A new pod takes its token from the store first.
+            var _ = compareManager(cluster, List.of());
+        }
         List<String> kept = gate.compare(signed, isConfigured()).keptRecipients();
         return new AgeRecipients(kept.isEmpty() ? own : kept);
     }
@@ -350,6 +357,13 @@ public final class BackupRepository {
 
     private StoreClaims claims(Cluster cluster) throws IOException {
         return claims(cluster.pki().signer().verifyingKey(), cluster.record().uid());
+    }
+
+    /// Saves a request where it can, because a [FencedStore] checks each write again.
+    private StoreClaims.Documents documents(Cluster cluster) throws IOException {
+        return store instanceof FencedStore fenced
+                ? fenced.documents()
+                : claims(cluster).documents();
     }
 
     private boolean isConfigured() {

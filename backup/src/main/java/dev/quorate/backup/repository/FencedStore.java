@@ -5,6 +5,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.repository.StoreClaims.Documents;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ClusterData;
 import dev.quorate.backup.store.DatedBytes;
@@ -39,6 +40,7 @@ public final class FencedStore implements BackupStore {
     private final String uid;
     private final VerifyingKey key;
     private final boolean configured;
+    private volatile Optional<Documents> lastRead = Optional.empty();
     private volatile Optional<Compared> lastCompared = Optional.empty();
 
     /// The spec from which the running prune has its retention.
@@ -46,7 +48,7 @@ public final class FencedStore implements BackupStore {
 
     /// A comparison holds until either side changes.
     private record Compared(
-            Optional<FencingToken> stored, List<StateStamp> own, SettingsGate.Comparison result) {}
+            Documents documents, List<StateStamp> own, SettingsGate.Comparison result) {}
 
     /// @param uid the UID of the cluster
     /// @param configured whether this is the store in the spec
@@ -95,7 +97,21 @@ public final class FencedStore implements BackupStore {
     }
 
     private Optional<FencingToken> readClaim() throws IOException {
-        return claims(key).read().map(StoreClaims.Stored::token);
+        Optional<StoreClaims.Stored> claim = claims(key).read();
+        lastRead = lastRead.filter(known -> known.claim().equals(claim));
+        return claim.map(StoreClaims.Stored::token);
+    }
+
+    /// Reads the signed settings. They count as current until `claim.json` is seen to change.
+    Documents readDocuments() throws IOException {
+        Documents read = claims(currentKey()).documents();
+        lastRead = Optional.of(read);
+        return read;
+    }
+
+    Documents documents() throws IOException {
+        Optional<Documents> known = lastRead;
+        return known.isPresent() ? known.get() : readDocuments();
     }
 
     private StoreClaims claims(VerifyingKey trusted) {
@@ -106,17 +122,17 @@ public final class FencedStore implements BackupStore {
             throws IOException {
         // A new pod inherits its token here.
         var _ = conflict(stored);
+        Documents documents = documents();
         List<StateStamp> own = state.settings().stamp();
         Optional<Compared> last =
                 lastCompared.filter(
-                        known -> known.stored().equals(stored) && known.own().equals(own));
+                        known -> known.documents().equals(documents) && known.own().equals(own));
         if (last.isPresent()) {
             return last.get().result();
         }
 
-        SettingsGate.Comparison result =
-                state.settings().compare(claims(currentKey()).settings(), configured);
-        lastCompared = Optional.of(new Compared(stored, own, result));
+        SettingsGate.Comparison result = state.settings().compare(documents.signed(), configured);
+        lastCompared = Optional.of(new Compared(documents, own, result));
         return result;
     }
 
@@ -216,7 +232,7 @@ public final class FencedStore implements BackupStore {
         PutResult result =
                 store.put(object, source, deposed.isEmpty() ? condition : PutCondition.IF_ABSENT);
         if (layout.hasSettings(object)) {
-            lastCompared = Optional.empty();
+            lastRead = Optional.empty();
         }
         return result;
     }

@@ -82,15 +82,26 @@ public record StoreClaims(
                 .max(Comparator.comparing(Stored::token, FencingToken.ORDER));
     }
 
+    /// The result of one read of both documents.
+    ///
+    /// @param claim as [#read] returns it
+    record Documents(Optional<Stored> claim, SignedSettings signed) {}
+
     /// Reads the newest signed settings. Those of a predecessor count until this cluster has its
     /// own.
     public SignedSettings settings() throws IOException {
+        return documents().signed();
+    }
+
+    Documents documents() throws IOException {
         var versions = new ArrayList<Version>();
+        Optional<Stored> own = Optional.empty();
         boolean claimUnreadable = false;
         try {
             Stored claim = SignedJson.readTrusted(store, key(), trusted).as(Stored.class);
             Optional<Version> version =
                     version(claim.uid(), Optional.of(claim.token()), claim.spec());
+            own = Optional.of(claim).filter(this::counts);
             version.ifPresent(versions::add);
             claimUnreadable = version.isEmpty();
         } catch (NoSuchFileException _) {
@@ -105,9 +116,9 @@ public record StoreClaims(
 
         Optional<Version> newest = versions.stream().reduce(this::later);
         if (newest.isPresent()) {
-            return new SignedSettings(newest, claimUnreadable, List.of());
+            return new Documents(own, new SignedSettings(newest, claimUnreadable, List.of()));
         }
-        return withoutDocuments();
+        return new Documents(own, withoutDocuments());
     }
 
     /// Like [#settings], but also notices that both documents were put back. It lists the backups.
@@ -183,13 +194,14 @@ public record StoreClaims(
 
     /// Returns the newest token of the signed settings and these backups. A replaced manager keeps
     /// adding backups, so the older tokens mean nothing.
-    public Optional<FencingToken> newestToken(SignedSettings signed, List<Backup> backups)
-            throws IOException {
+    Optional<FencingToken> newestToken(Documents documents, List<Backup> backups) {
         Optional<FencingToken> ofSettings =
-                signed.newest()
+                documents
+                        .signed()
+                        .newest()
                         .filter(version -> version.uid().equals(uid))
                         .flatMap(Version::token);
-        return Stream.concat(ofSettings.stream(), newest(read(), backups).stream())
+        return Stream.concat(ofSettings.stream(), newest(documents.claim(), backups).stream())
                 .max(FencingToken.ORDER);
     }
 
@@ -206,11 +218,12 @@ public record StoreClaims(
 
     /// Writes `claim.json` unless it is current.
     ///
+    /// @param known the document as it was just read
     /// @throws OperatorException if the store is a [FencedStore] that does not admit this manager
-    public void publish(SettingsGate.Released settings, SigningKey signer)
+    void publish(SettingsGate.Released settings, Optional<Stored> known, SigningKey signer)
             throws IOException, InterruptedException {
         var stored = new Stored(uid, settings.token(), settings.publicYaml());
-        if (read().equals(Optional.of(stored))) {
+        if (known.equals(Optional.of(stored))) {
             return;
         }
 

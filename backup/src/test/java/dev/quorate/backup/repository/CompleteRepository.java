@@ -240,7 +240,10 @@ final class CompleteRepository {
         assertThat(repository.escrow().update(state, spec, true, NOON)).isEmpty();
         repository
                 .claims(key.verifyingKey(), "uid-1")
-                .publish(state.settings().release(SignedSettings.NONE, true).orElseThrow(), key);
+                .publish(
+                        state.settings().release(SignedSettings.NONE, true).orElseThrow(),
+                        Optional.empty(),
+                        key);
         var files = repository.controlPlaneFiles();
         var savedAt = objects.containsKey("controlPlaneFiles") ? Instant.now() : NOON;
         files.save(

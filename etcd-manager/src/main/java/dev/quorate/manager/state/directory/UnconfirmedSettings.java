@@ -52,14 +52,20 @@ public record UnconfirmedSettings(
         Remedy confirm;
         if (fromFile) {
             keep = inFile("to keep the protection", before);
-            confirm = inFile("to confirm the change", join(changes, SpecDiff.Change::settingAfter));
+            confirm =
+                    inFile(
+                            "if the change is intended",
+                            join(changes, SpecDiff.Change::settingAfter));
         } else {
             keep =
                     Subcommand.CLUSTER_APPLY
                             .on(cluster)
                             .with("-f", "SPEC")
                             .comment("keeps the protection, if the file has " + before);
-            confirm = Subcommand.CLUSTER_APPLY.on(cluster).comment("confirm the change");
+            confirm =
+                    Subcommand.CLUSTER_APPLY
+                            .on(cluster)
+                            .comment("confirm the change, if it is intended");
         }
         if (known.isEmpty()) {
             return confirm;
