@@ -209,6 +209,12 @@ public final class FencedStore implements BackupStore {
     public PutResult put(ObjectKey object, ObjectSource source, PutCondition condition)
             throws IOException, InterruptedException {
         var layout = new RepositoryLayout(state.name());
+        // The results of verifications and drills have no data.
+        boolean isResult = object.text().startsWith(layout.verifications());
+        if (isResult && condition == PutCondition.IF_ABSENT) {
+            return store.put(object, source, condition);
+        }
+
         Optional<FencingToken> stored = readClaim();
         Optional<OperatorException> deposed = Optional.empty();
         if (condition == PutCondition.ALWAYS) {
@@ -224,8 +230,7 @@ public final class FencedStore implements BackupStore {
         } else if (layout.speaksForManager(object)) {
             refuseIf(compareSettings(stored).deletionRefusal());
         }
-        // The results of verifications and drills have no data.
-        if (!object.text().startsWith(layout.verifications())) {
+        if (!isResult) {
             requireCurrentRecipients(source, stored);
         }
 
