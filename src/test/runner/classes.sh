@@ -24,10 +24,10 @@ classes_tagged() {
     done | class_names | uniq
 }
 
-# A suite is a package of src/test/java, or the unit tests of a module.
+# A suite is a package of src/test/java, or the unit tests of a module. A name includes the packages below it.
 classes_of_suite() {
     local directory
-    for directory in "./src/test/java/dev/quorate/tests/$1" "./$1/src/test/java" "./cli/$1/src/test/java" "./certs/$1/src/test/java"; do
+    for directory in "./src/test/java/dev/quorate/tests/${1//./\/}" "./$1/src/test/java" "./cli/$1/src/test/java" "./certs/$1/src/test/java"; do
         if [ -d "$directory" ]; then
             find "$directory" -name '*.java' | class_names
         fi
@@ -38,7 +38,7 @@ classes_of_suite() {
 classes_named() {
     local name class found
     for name; do
-        if [[ $name =~ ^[a-z-]+$ ]]; then
+        if [[ $name =~ ^[a-z.-]+$ ]]; then
             found=$(classes_of_suite "$name")
         elif [[ $name =~ ^([A-Za-z0-9.]+)(#[A-Za-z0-9]+)?$ ]]; then
             class=${BASH_REMATCH[1]}

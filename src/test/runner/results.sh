@@ -17,7 +17,10 @@ class_results() {
     read_reports '/^<testsuite / {
         last = split(attribute("name"), part, ".")
         suite = part[3]
-        if (suite == "tests") suite = part[4]
+        if (suite == "tests") {
+            suite = part[4]
+            for (i = 5; i < last; i++) suite = suite "." part[i]
+        }
         if (suite == "manager") suite = "etcd-manager"
         if (suite == "web") suite = "daemon"
         if (suite == "io" || last == 3) suite = "base"
@@ -75,7 +78,7 @@ require_results_for() {
         if [[ $name = *'#'* ]]; then
             method=${name#*#}
         fi
-        if [ -z "$(class_results | awk -v name="${class##*.}" '($1 == name || $2 == name) && $4 > $6')" ] ||
+        if [ -z "$(class_results | awk -v suite="$class" -v name="${class##*.}" '(index($1 ".", suite ".") == 1 || $2 == name) && $4 > $6')" ] ||
             ! grep -rqF "<testcase name=\"$method" "$reports"; then
             problems+=("No test ran for $name. Its tests were skipped, belong to another tier, or do not exist.")
         fi

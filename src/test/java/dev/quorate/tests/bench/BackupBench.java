@@ -2,7 +2,7 @@ package dev.quorate.tests.bench;
 
 import com.sun.management.OperatingSystemMXBean;
 
-import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.support.InProcessCli;
 
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import dev.quorate.backup.snapshot.rebuild.Rebuild;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.proto.KeyValue;
 import dev.quorate.manager.spec.local.TestPorts;
-import dev.quorate.tests.fixture.EtcdTestBinaries;
+import dev.quorate.tests.support.EtcdTestBinaries;
 
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;

@@ -1,8 +1,8 @@
 package dev.quorate.tests.bench;
 
-import dev.quorate.tests.archive.ArchiveFixture;
-import dev.quorate.tests.archive.ArchiverContext;
-import dev.quorate.tests.archive.ArchiverProgram;
+import dev.quorate.tests.local.archive.ArchiveFixture;
+import dev.quorate.tests.local.archive.ArchiverContext;
+import dev.quorate.tests.local.archive.ArchiverProgram;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import dev.quorate.app.inventory.BackupTimeline.Coverage;
 import dev.quorate.app.inventory.BackupTimeline.Snapshot;
 import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.tests.fixture.InProcessCli;
+import dev.quorate.tests.support.InProcessCli;
 
 import java.io.IOException;
 import java.net.URI;

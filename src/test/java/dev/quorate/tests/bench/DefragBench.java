@@ -2,9 +2,9 @@ package dev.quorate.tests.bench;
 
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.RecordingWriter;
-import dev.quorate.tests.maintenance.Databases;
+import dev.quorate.tests.local.maintenance.Databases;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.RecordingWriter;
 
 import java.time.Duration;
 

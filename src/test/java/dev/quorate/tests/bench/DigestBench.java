@@ -5,8 +5,8 @@ import dev.quorate.Text;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.support.ManagedCluster;
+import dev.quorate.tests.support.Quorate;
 
 import org.awaitility.Awaitility;
 

@@ -2,12 +2,12 @@ package dev.quorate.tests.bench;
 
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Directories;
-import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.RecordingWriter;
-import dev.quorate.tests.servers.Fleet;
+import dev.quorate.tests.hosts.servers.Fleet;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Directories;
+import dev.quorate.tests.support.ManagedCluster;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.RecordingWriter;
 
 import org.awaitility.Awaitility;
 

@@ -3,9 +3,9 @@ package dev.quorate.tests.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.tests.adoption.AdoptedCluster;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.hosts.ControlPlane;
+import dev.quorate.tests.local.adoption.AdoptedCluster;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.hosts.ControlPlane;
 
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package dev.quorate.tests.bench;
 
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.hosts.KubeadmCluster;
-import dev.quorate.tests.kubeadm.KubeadmRestoreIT;
+import dev.quorate.tests.hosts.kubeadm.KubeadmRestoreIT;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.hosts.KubeadmCluster;
 
 import java.time.Duration;
 

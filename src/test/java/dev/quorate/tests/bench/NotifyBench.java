@@ -1,9 +1,9 @@
 package dev.quorate.tests.bench;
 
 import dev.quorate.Text;
-import dev.quorate.tests.alerts.Receiver;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.repair.DaemonTestCluster;
+import dev.quorate.tests.local.alerts.Receiver;
+import dev.quorate.tests.local.repair.DaemonTestCluster;
+import dev.quorate.tests.support.Quorate;
 
 import java.nio.file.Files;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.quorate.tests.bench;
 
-import dev.quorate.tests.fixture.AdoptedRelease;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.hosts.SystemdEtcd;
-import dev.quorate.tests.hosts.TestHost;
+import dev.quorate.tests.support.AdoptedRelease;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.hosts.SystemdEtcd;
+import dev.quorate.tests.support.hosts.TestHost;
 
 import java.time.Duration;
 import java.time.Instant;

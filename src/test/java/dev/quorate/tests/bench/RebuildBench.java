@@ -1,13 +1,13 @@
 package dev.quorate.tests.bench;
 
-import static dev.quorate.tests.controlplane.KubeadmRebuildIT.run;
+import static dev.quorate.tests.hosts.controlplane.KubeadmRebuildIT.run;
 
 import dev.quorate.io.DurableFiles;
-import dev.quorate.tests.controlplane.KubeadmRebuildIT;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.hosts.KubeadmCluster;
-import dev.quorate.tests.hosts.TestHost;
-import dev.quorate.tests.inspection.EncryptionFixture;
+import dev.quorate.tests.hosts.controlplane.KubeadmRebuildIT;
+import dev.quorate.tests.local.inspection.EncryptionFixture;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.hosts.KubeadmCluster;
+import dev.quorate.tests.support.hosts.TestHost;
 
 import java.nio.file.Files;
 

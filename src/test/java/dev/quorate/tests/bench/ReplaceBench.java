@@ -4,10 +4,10 @@ import dev.quorate.Stopwatch;
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.tests.fixture.AdoptedRelease;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.RecordingWriter;
-import dev.quorate.tests.hosts.SystemdEtcd;
+import dev.quorate.tests.support.AdoptedRelease;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.RecordingWriter;
+import dev.quorate.tests.support.hosts.SystemdEtcd;
 
 import java.nio.file.Path;
 import java.time.Duration;

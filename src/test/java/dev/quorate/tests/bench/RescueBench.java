@@ -11,11 +11,11 @@ import dev.quorate.manager.etcd.proto.KVGrpc;
 import dev.quorate.manager.etcd.proto.PutRequest;
 import dev.quorate.manager.etcd.proto.RequestOp;
 import dev.quorate.manager.etcd.proto.TxnRequest;
-import dev.quorate.tests.fixture.EtcdTestBinaries;
-import dev.quorate.tests.fixture.PlainMember;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.rescue.Damage;
-import dev.quorate.tests.rescue.MemberFiles;
+import dev.quorate.tests.local.rescue.Damage;
+import dev.quorate.tests.local.rescue.MemberFiles;
+import dev.quorate.tests.support.EtcdTestBinaries;
+import dev.quorate.tests.support.PlainMember;
+import dev.quorate.tests.support.Quorate;
 
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package dev.quorate.tests.bench;
 
 import dev.quorate.Text;
 import dev.quorate.manager.etcd.grpc.KeyValueClient;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.S3Server;
-import dev.quorate.tests.schedules.SecondaryCluster;
+import dev.quorate.tests.local.schedules.SecondaryCluster;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.S3Server;
 
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.quorate.tests.bench;
 
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.servers.Fleet;
+import dev.quorate.tests.hosts.servers.Fleet;
+import dev.quorate.tests.support.Quorate;
 
 import org.awaitility.Awaitility;
 

@@ -4,13 +4,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.Text;
 import dev.quorate.manager.spec.local.TestPorts;
-import dev.quorate.tests.fixture.ExternalEtcd;
-import dev.quorate.tests.fixture.ExternalEtcd.Transport;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.RunningCommand;
-import dev.quorate.tests.fixture.StateEtcd;
-import dev.quorate.tests.repair.DaemonTestCluster;
-import dev.quorate.tests.servers.Fleet;
+import dev.quorate.tests.hosts.servers.Fleet;
+import dev.quorate.tests.local.repair.DaemonTestCluster;
+import dev.quorate.tests.support.ExternalEtcd;
+import dev.quorate.tests.support.ExternalEtcd.Transport;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.RunningCommand;
+import dev.quorate.tests.support.StateEtcd;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;

@@ -1,8 +1,8 @@
 package dev.quorate.tests.bench;
 
 import dev.quorate.Text;
-import dev.quorate.tests.fixture.BusyProcessors;
-import dev.quorate.tests.fixture.Quorate;
+import dev.quorate.tests.support.BusyProcessors;
+import dev.quorate.tests.support.Quorate;
 
 import java.time.Duration;
 

@@ -1,9 +1,9 @@
 package dev.quorate.tests.bench;
 
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
-import dev.quorate.tests.fixture.ManagedCluster;
-import dev.quorate.tests.fixture.Quorate;
-import dev.quorate.tests.fixture.RecordingWriter;
+import dev.quorate.tests.support.ManagedCluster;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.RecordingWriter;
 
 import java.time.Duration;
 import java.util.ArrayList;

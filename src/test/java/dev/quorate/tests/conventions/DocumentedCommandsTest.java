@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.cli.Main;
 import dev.quorate.cli.command.Environment;
-import dev.quorate.tests.installation.Guide;
+import dev.quorate.tests.local.installation.Guide;
 
 import org.junit.jupiter.api.Test;
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /// Checks that every test belongs to a documented suite and tier.
 class SuitesTest {
@@ -32,6 +33,35 @@ class SuitesTest {
                 .isEmpty();
     }
 
+    @Test
+    void everySuiteSaysWhatItNeeds() {
+        assertThat(repository.files("src/test/java", ".java"))
+                .allMatch(source ->
+                        source.toString()
+                                .matches(
+                                        ".*/tests/((conventions|simulation|bench)/\\w+|(local|hosts)/[a-z]+/\\w+|support/(hosts/)?\\w+|.*package-info)\\.java"));
+    }
+
+    @Test
+    void noTwoSuitesDifferByOneLetter() {
+        for (String suite : suites()) {
+            assertThat(suites())
+                    .filteredOn(other -> !other.equals(suite))
+                    .noneMatch(other -> differByOneLetter(suite, other));
+        }
+        assertThat(differByOneLetter("restore", "restores")).isTrue();
+    }
+
+    /// Returns whether one letter, added or replaced, turns the first name into the second.
+    private static boolean differByOneLetter(String first, String second) {
+        return IntStream.range(0, second.length())
+                .anyMatch(at ->
+                        first.matches(
+                                Pattern.quote(second.substring(0, at))
+                                        + ".?"
+                                        + Pattern.quote(second.substring(at + 1))));
+    }
+
     /// A mistyped tag would silently move a test to another tier.
     @Test
     void everyTagIsDocumented() {
@@ -54,7 +84,10 @@ class SuitesTest {
         }
         for (var source : repository.files("src/test/java", ".java")) {
             if (source.toString().matches(".*(Test|IT)\\.java")) {
-                suites.add(source.getName(source.getNameCount() - 2).toString());
+                suites.add(
+                        source.toString()
+                                .replaceAll(".*/dev/quorate/tests/|/[^/]*$", "")
+                                .replace('/', '.'));
             }
         }
         return suites;

@@ -3,7 +3,7 @@ package dev.quorate.tests.conventions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -76,9 +76,9 @@ class TestRunnerTest {
         write("certs/base/src/test/java/dev/quorate/Fixture.java", "");
         write("cli/app/src/test/java/dev/quorate/app/SweepTest.java", "@Tag(\"sampled\")");
         write(
-                "src/test/java/dev/quorate/tests/repair/JourneyIT.java",
+                "src/test/java/dev/quorate/tests/local/repair/JourneyIT.java",
                 "@Tag(\"journey\")\n@Tag(\"smoke\")");
-        write("src/test/java/dev/quorate/tests/repair/FaultIT.java", "");
+        write("src/test/java/dev/quorate/tests/local/repair/FaultIT.java", "");
     }
 
     @Test
@@ -96,7 +96,7 @@ class TestRunnerTest {
     void runsNamedSuitesAndClassesAndShowsHowToRepeatAFailure() throws Exception {
         write("FaultIT", "fails");
 
-        var output = run("repair KeyTest").expect(1).out();
+        var output = run("local.repair KeyTest").expect(1).out();
 
         assertThat(takeClassesThatRan()).containsExactly("KeyTest", "FaultIT", "JourneyIT");
         assertThat(output).contains("expected \"a\"", "src/test/run FaultIT#works\n", "FAILED");
@@ -151,10 +151,10 @@ class TestRunnerTest {
 
     @ParameterizedTest
     @CsvSource({
-        "repair nothing, no suite or test class \"nothing\"",
+        "local.repair nothing, no suite or test class \"nothing\"",
         "explore, needs a time limit",
         "explore 5 FaultIT, has the tag explore",
-        "full repair, cannot be combined",
+        "full local, cannot be combined",
         "again, no full run"
     })
     void refusesBadInput(String arguments, String problem) throws Exception {
@@ -176,7 +176,8 @@ class TestRunnerTest {
         assertThat(takeClassesThatRan()).containsExactly("KeyTest", "FaultIT");
         assertThat(checkout.resolve("docs/reports/full.md"))
                 .content()
-                .contains("again with", "passed. Tests run: 4", "| FaultIT | repair | 7 | 1 |");
+                .contains(
+                        "again with", "passed. Tests run: 4", "| FaultIT | local.repair | 7 | 1 |");
     }
 
     @Test

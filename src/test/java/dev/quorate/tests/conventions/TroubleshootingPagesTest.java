@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.notify.RunbookUrl;
 import dev.quorate.app.status.model.Condition;
-import dev.quorate.tests.installation.Guide;
+import dev.quorate.tests.local.installation.Guide;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

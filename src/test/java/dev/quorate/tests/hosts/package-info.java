@@ -1,4 +1,4 @@
-/// Fixtures for Debian hosts with systemd and SSH, kubeadm and Docker, and their own tests.
+/// Tests that need test hosts: Debian systems in namespaces, which require root.
 @NullMarked
 package dev.quorate.tests.hosts;
 

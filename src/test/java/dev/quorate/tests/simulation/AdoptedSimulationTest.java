@@ -6,7 +6,7 @@ import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
-import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -13,7 +13,7 @@ import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.SettingsConfirmation;
-import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.support.CommandRun;
 
 import java.io.IOException;
 import java.nio.file.Files;

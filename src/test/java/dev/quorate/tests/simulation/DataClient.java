@@ -13,7 +13,7 @@ import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Site;
 
 import java.io.IOException;
 import java.io.OutputStream;

@@ -12,11 +12,11 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.tests.fixture.Directories;
-import dev.quorate.tests.gameday.Application;
-import dev.quorate.tests.gameday.GameDay;
-import dev.quorate.tests.gameday.Scenario;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Application;
+import dev.quorate.tests.local.gameday.GameDay;
+import dev.quorate.tests.local.gameday.Scenario;
+import dev.quorate.tests.local.gameday.Site;
+import dev.quorate.tests.support.Directories;
 
 import java.io.Closeable;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.ModelProgram;
-import dev.quorate.tests.fixture.AgeKeys;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.gameday.Scenario;
+import dev.quorate.tests.local.gameday.Scenario;
+import dev.quorate.tests.support.AgeKeys;
+import dev.quorate.tests.support.CommandRun;
 
 import java.io.Closeable;
 import java.io.IOException;

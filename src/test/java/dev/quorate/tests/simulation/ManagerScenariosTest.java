@@ -12,8 +12,8 @@ import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.tests.gameday.Scenario;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Scenario;
+import dev.quorate.tests.local.gameday.Site;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

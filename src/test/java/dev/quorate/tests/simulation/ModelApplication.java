@@ -3,8 +3,8 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.Endpoint;
-import dev.quorate.tests.gameday.Application;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Application;
+import dev.quorate.tests.local.gameday.Site;
 
 import java.time.Duration;
 import java.util.HashMap;

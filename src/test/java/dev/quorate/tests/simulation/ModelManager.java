@@ -8,9 +8,9 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.AdoptionService;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.manager.simulation.ModelProgram;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.gameday.Manager;
+import dev.quorate.tests.local.gameday.Manager;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.InProcessCli;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

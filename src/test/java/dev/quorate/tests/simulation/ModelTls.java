@@ -5,7 +5,7 @@ import dev.quorate.certs.Tls;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Site;
 
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.quorate.tests.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.MemberImage;
-import dev.quorate.tests.fixture.Directories;
+import dev.quorate.tests.support.Directories;
 
 import org.junit.jupiter.api.Test;
 

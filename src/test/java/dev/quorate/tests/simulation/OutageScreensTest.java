@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.HostSpec;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Directories;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Directories;
 
 import org.junit.jupiter.api.Test;
 

@@ -6,10 +6,10 @@ import dev.quorate.Text;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.restore.rebuild.RevisionBump;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.gameday.GameDay;
-import dev.quorate.tests.gameday.Scenario;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.GameDay;
+import dev.quorate.tests.local.gameday.Scenario;
+import dev.quorate.tests.local.gameday.Site;
+import dev.quorate.tests.support.CommandRun;
 
 import tools.jackson.databind.JsonNode;
 

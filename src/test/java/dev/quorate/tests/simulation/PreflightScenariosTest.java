@@ -12,7 +12,7 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.restore.drill.RestoreReadiness;
-import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Test;
 

@@ -2,7 +2,7 @@ package dev.quorate.tests.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Test;
 

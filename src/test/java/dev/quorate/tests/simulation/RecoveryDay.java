@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.ModelSite;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.gameday.Scenario;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Scenario;
+import dev.quorate.tests.local.gameday.Site;
+import dev.quorate.tests.support.CommandRun;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.simulation.Violation;
-import dev.quorate.tests.gameday.GameDay;
-import dev.quorate.tests.gameday.Scenario;
+import dev.quorate.tests.local.gameday.GameDay;
+import dev.quorate.tests.local.gameday.Scenario;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -8,9 +8,9 @@ import dev.quorate.manager.simulation.RemedyJson;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Directories;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Site;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Directories;
 
 import org.junit.jupiter.api.Test;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.EtcdException.Kind;
-import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

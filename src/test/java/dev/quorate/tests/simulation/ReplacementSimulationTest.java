@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.state.ClusterRecord.Request.Kind;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Site;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

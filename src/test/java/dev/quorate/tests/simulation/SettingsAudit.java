@@ -19,7 +19,7 @@ import dev.quorate.backup.store.StoredObject;
 import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.tests.fixture.AgeKeys;
+import dev.quorate.tests.support.AgeKeys;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -10,10 +10,10 @@ import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.tests.fixture.AgeKeys;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.gameday.Scenario;
+import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.simulation.SettingsAudit.MachineState;
+import dev.quorate.tests.support.AgeKeys;
+import dev.quorate.tests.support.CommandRun;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.quorate.tests.simulation;
 
-import dev.quorate.tests.fixture.AgeKeys;
+import dev.quorate.tests.support.AgeKeys;
 
 import java.io.IOException;
 import java.nio.file.Files;

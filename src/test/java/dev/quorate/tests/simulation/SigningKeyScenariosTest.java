@@ -16,9 +16,9 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.InProcessCli;
-import dev.quorate.tests.gameday.Manager;
+import dev.quorate.tests.local.gameday.Manager;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.InProcessCli;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

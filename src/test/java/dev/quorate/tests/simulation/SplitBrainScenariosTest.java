@@ -6,8 +6,8 @@ import dev.quorate.manager.simulation.Keyspace;
 import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelProgram;
 import dev.quorate.manager.simulation.TestTier;
-import dev.quorate.tests.fixture.Directories;
-import dev.quorate.tests.fixture.ManagedCluster;
+import dev.quorate.tests.support.Directories;
+import dev.quorate.tests.support.ManagedCluster;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -16,7 +16,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.tests.fixture.Directories;
+import dev.quorate.tests.support.Directories;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -9,11 +9,11 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.SettingsConfirmation;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.fixture.Directories;
-import dev.quorate.tests.gameday.GameDay;
-import dev.quorate.tests.gameday.Manager;
-import dev.quorate.tests.gameday.Scenario;
+import dev.quorate.tests.local.gameday.GameDay;
+import dev.quorate.tests.local.gameday.Manager;
+import dev.quorate.tests.local.gameday.Scenario;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Directories;
 
 import tools.jackson.databind.JsonNode;
 

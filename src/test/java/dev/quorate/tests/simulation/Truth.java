@@ -1,8 +1,8 @@
 package dev.quorate.tests.simulation;
 
 import dev.quorate.manager.simulation.MemberImage;
-import dev.quorate.tests.fixture.CommandRun;
-import dev.quorate.tests.gameday.Site;
+import dev.quorate.tests.local.gameday.Site;
+import dev.quorate.tests.support.CommandRun;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,8 +9,8 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.spec.codec.SpecWriter;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.tests.fixture.AgeKeys;
-import dev.quorate.tests.fixture.CommandRun;
+import dev.quorate.tests.support.AgeKeys;
+import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.Test;
 

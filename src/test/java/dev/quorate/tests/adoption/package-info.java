@@ -1,5 +1,0 @@
-/// Tests of external clusters, which Quorate backs up but does not manage.
-@NullMarked
-package dev.quorate.tests.adoption;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Tests notifications and the monitoring files with real Prometheus and Alertmanager.
-@NullMarked
-package dev.quorate.tests.alerts;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// End-to-end tests of continuous archiving against real etcd clusters.
-@NullMarked
-package dev.quorate.tests.archive;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Fault injection tests that crash commands, daemons and members of real clusters.
-@NullMarked
-package dev.quorate.tests.chaos;
-
-import org.jspecify.annotations.NullMarked;

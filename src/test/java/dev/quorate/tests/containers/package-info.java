@@ -1,5 +1,0 @@
-/// Tests with Docker: Quorate's image, and etcd in Testcontainers.
-@NullMarked
-package dev.quorate.tests.containers;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Tests of kubeadm control planes that lose nodes or data, on test hosts.
-@NullMarked
-package dev.quorate.tests.controlplane;
-
-import org.jspecify.annotations.NullMarked;

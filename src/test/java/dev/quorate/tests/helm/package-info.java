@@ -1,5 +1,0 @@
-/// Tests of the Helm chart, rendered and installed on a test host.
-@NullMarked
-package dev.quorate.tests.helm;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,363 @@
+package dev.quorate.tests.hosts.helm;
+
+import static dev.quorate.tests.local.adoption.SnapshotComparison.getAll;
+import static dev.quorate.tests.local.adoption.SnapshotComparison.keys;
+import static dev.quorate.tests.local.adoption.SnapshotComparison.keysIn;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.tests.local.installation.Guide;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.hosts.EtcdStatefulSet;
+import dev.quorate.tests.support.hosts.EtcdStatefulSet.Option;
+import dev.quorate.tests.support.hosts.HelmRelease;
+import dev.quorate.tests.support.hosts.PodCluster;
+import dev.quorate.tests.support.hosts.Workstation;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Installs the chart on a real Kubernetes node, and runs the commands that its notes print.
+class HelmInstallIT {
+    @TempDir private static Path directory;
+
+    @AutoClose private static PodCluster kubernetes;
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+
+    @BeforeAll
+    static void startNode() throws Exception {
+        kubernetes = PodCluster.start(directory);
+    }
+
+    @AfterEach
+    void deleteNamespaces() {
+        kubernetes.deleteNamespaces();
+    }
+
+    @Test
+    void archivesEveryWriteAcrossPodLossUpgradeAndReinstallation() throws Exception {
+        var etcd = kubernetes.etcd("lifecycle", Option.TLS, Option.PASSWORD);
+        var release =
+                HelmRelease.of(kubernetes, etcd)
+                        .encrypted()
+                        .with(
+                                "cluster: {spec: {external: {endpoints: ['https://etcd.%s.svc:2379']}}}"
+                                        .formatted(etcd.namespace()));
+        var notes = release.install();
+        release.awaitArchived(etcd.revision());
+        assertThat(runPrinted(notes, "helm test"))
+                .contains("Succeeded", "verified against the cluster");
+        assertThat(runPrinted(notes, "kubectl exec")).contains("3/3 healthy");
+
+        try (var writer = etcd.writer()) {
+            release.replacePod("--grace-period=1");
+            release.awaitArchived(etcd.revision());
+
+            var upgraded = release.with("cluster: {spec: {objectives: {rpo: 17m}}}").install();
+            release.awaitArchived(etcd.revision());
+            assertThat(release.run("cluster", "status", "prod").words()).contains("objective 17m");
+            assertThat(printed(upgraded, "quorate restore"))
+                    .isEqualTo(printed(notes, "quorate restore"));
+
+            release.uninstall();
+            writer.awaitProgress();
+            assertThat(printed(release.install(), "quorate restore"))
+                    .isEqualTo(printed(notes, "quorate restore"));
+
+            writer.stop();
+            release.awaitArchived(etcd.revision());
+            assertThat(etcd.losses(writer)).isEmpty();
+        }
+        assertThat(release.succeed("dr", "drill", "-c", "prod").out())
+                .containsIgnoringCase("passed");
+        assertThat(release.succeed("backup", "status", "-c", "prod").out())
+                .doesNotContainIgnoringCase("gap");
+        release.uninstall();
+
+        runPrinted(notes, "quorate restore");
+        var password = Files.readString(etcd.credentials().login().orElseThrow().passwordFile());
+        assertThat(keysIn(directory.resolve("prod.db"), directory, "--user=root:" + password))
+                .isEqualTo(keys(etcd.etcdctl(getAll(0))));
+        runPrinted(notes, "(umask");
+        assertThat(directory.resolve("key.pem")).content().contains("PRIVATE KEY");
+    }
+
+    @Test
+    void runsTheCommandsOfTheGuideAndTheReadme() throws Exception {
+        var etcd = kubernetes.etcd("guide", Option.BITNAMI);
+        var namespace = etcd.namespace();
+        var shell = kubernetes.workstation();
+        var chart =
+                "\"$CHART\" --set image.tag=%s,cluster.spec.backup.s3.endpoint=%s"
+                        .formatted(kubernetes.image().split(":")[1], kubernetes.minio().endpoint());
+        var guide =
+                Guide.read("docs/guide/helm.md")
+                        .with("milvus", namespace)
+                        .with("my-release-etcd", "etcd")
+                        .with(
+                                "./quorate-0.1.0-SNAPSHOT-chart.tgz",
+                                chart + ",podSecurityContext=null");
+        Files.writeString(directory.resolve("values.yaml"), guide.yaml());
+        var check = guide.section("Check that backups work").scripts().getFirst();
+
+        shell.succeed(guide.script("Install"));
+        assertThat(shell.succeed(check)).contains("verified against the cluster", "3/3 healthy");
+        assertThat(
+                        kubernetes.kubectl(
+                                "-n", namespace, "get", "configmap", "prod-quorate", "-o", "yaml"))
+                .contains("http://etcd-headless.%s.svc:2379".formatted(namespace));
+
+        shell.succeed("helm uninstall prod -n " + namespace);
+        // OpenShift assigns such IDs.
+        var ids =
+                " --set-json"
+                    + " 'podSecurityContext={\"runAsUser\":1000680000,\"runAsGroup\":0,\"fsGroup\":1000680000}'";
+        var readme =
+                Guide.read("README.md")
+                        .with("milvus", namespace)
+                        .with("./quorate-VERSION-chart.tgz", chart + ids + " --wait");
+        var install =
+                readme.scripts().stream()
+                        .filter(script -> script.startsWith("helm"))
+                        .findFirst()
+                        .orElseThrow();
+        assertThat(shell.run(install).expect(1).err())
+                .contains("has no StatefulSet \"my-release-etcd\" (found: etcd)");
+        shell.succeed(install.replace("my-release-etcd", "etcd"));
+        etcd.etcdctl("put", "key", "before");
+        assertThat(shell.succeed(check)).contains("verified against the cluster");
+
+        restoresUntilTheServiceResponds(etcd);
+        stopsWithTheLogOfCrashingPodsAndResumes(etcd);
+    }
+
+    private static void restoresUntilTheServiceResponds(EtcdStatefulSet etcd) throws Exception {
+        var restore =
+                "restore run -c prod --in-place --confirm prod -o json --to-revision "
+                        + etcd.revision();
+        etcd.etcdctl("put", "key", "after");
+        var reported = new AtomicLong();
+
+        Duration outage =
+                etcd.serviceOutageDuring(() ->
+                        reported.set(
+                                Math.round(
+                                        inPod(etcd, restore)
+                                                .expect(0)
+                                                .json()
+                                                .findPath("outageSeconds")
+                                                .asDouble())));
+
+        assertAllPodsAreReady(etcd);
+        assertThat(Duration.ofSeconds(reported.get())).isCloseTo(outage, Duration.ofSeconds(10));
+        assertThat(etcd.etcdctl("get", "key")).contains("before");
+    }
+
+    private static void stopsWithTheLogOfCrashingPodsAndResumes(EtcdStatefulSet etcd)
+            throws Exception {
+        var undo = "restore undo -c prod --confirm prod";
+        var files = "/var/lib/volumes/%s/data-etcd-{1,2}/fail".formatted(etcd.namespace());
+        kubernetes.node().succeed("touch " + files);
+
+        String error = inPod(etcd, undo).expect(6).err();
+
+        assertThat(error)
+                .contains(
+                        "container etcd of pod etcd-1 has exited",
+                        "with code 7",
+                        "ERROR the start script failed",
+                        "quorate restore undo");
+        assertThat(
+                        kubernetes
+                                .workstation()
+                                .succeed(error.replaceFirst("(?s).*(kubectl [^\n]*).*", "$1")))
+                .contains("the start script failed");
+
+        kubernetes.node().succeed("rm " + files);
+        assertThat(inPod(etcd, undo).expect(0).err()).contains("every member matches");
+        assertAllPodsAreReady(etcd);
+        assertThat(etcd.etcdctl("get", "key")).contains("after");
+    }
+
+    private static void assertAllPodsAreReady(EtcdStatefulSet etcd) {
+        assertThat(
+                        kubernetes.kubectl(
+                                "-n",
+                                etcd.namespace(),
+                                "get",
+                                "pods",
+                                "-l",
+                                "app=etcd",
+                                "-o",
+                                "jsonpath={..containerStatuses[0].ready}"))
+                .isEqualTo("true true true");
+    }
+
+    private static CommandRun inPod(EtcdStatefulSet etcd, String arguments) {
+        return kubernetes
+                .workstation()
+                .run(
+                        "kubectl exec -n %s deploy/prod-quorate -- quorate %s"
+                                .formatted(etcd.namespace(), arguments));
+    }
+
+    @Test
+    void keepsRunningAndFailsTheTestWhileEtcdAndTheStoreAreUnreachable() throws Exception {
+        var namespace = kubernetes.namespace("outage");
+        var shell = workstation();
+        var fingerprint =
+                shell.succeed("quorate certs signing-key --out own.pem")
+                        .replaceAll("(?s).*(SHA256:\\S+).*", "$1");
+        kubernetes.volume(namespace, "state");
+        shell.succeed(
+                """
+                kubectl -n %1$s create secret generic own-key --from-file=key.pem=own.pem
+                kubectl -n %1$s create -f - <<<'{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "state"},
+                  "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}'
+                """
+                        .formatted(namespace));
+        var release =
+                new HelmRelease(kubernetes, namespace)
+                        .with(
+                                """
+                                signingKey: {existingSecret: own-key}
+                                storage: {existingClaim: state}
+                                cluster: {spec: {external: {endpoints: ["http://127.0.0.1:2379"]}, backup: {s3: {endpoint: "http://127.0.0.1:9000"}}}}
+                                """);
+
+        var notes = release.install();
+        var invalid =
+                shell.run(
+                        "helm upgrade prod $CHART --reuse-values --set"
+                                + " 'cluster.spec.backup.snapshots.cron=61 * * * *' -n "
+                                + namespace);
+
+        assertThat(invalid.expect(1).err())
+                .contains("invalid value: cluster.spec.backup.snapshots.cron: minute 61");
+        assertThat(notes).contains("--trust " + fingerprint);
+        await().atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofSeconds(2))
+                .untilAsserted(() ->
+                        assertThat(release.log())
+                                .contains(
+                                        "127.0.0.1:2379", "127.0.0.1:9000", "Connection refused"));
+        // Each condition is logged once, and the volume keeps it.
+        release.replacePod();
+        assertThat(release.run("cluster", "status", "prod", "-o", "wide").expect(10).out())
+                .contains("127.0.0.1:2379", "127.0.0.1:9000");
+        assertThat(
+                        release.run("restore", "run", "-c", "prod", "--latest", "--in-place")
+                                .expect(6)
+                                .toString())
+                .contains(
+                        "cluster.spec.external.statefulSet.name=NAME",
+                        "rbac.restoreStatefulSet=true")
+                .doesNotContain("systemctl", "STOP_ETCD");
+        assertThat(shell.run(printed(notes, "helm test")).expect(1).out())
+                .contains("Connection refused");
+        assertThat(
+                        kubernetes.kubectl(
+                                "-n", namespace, "get", "pods", "-o", "jsonpath={..restartCount}"))
+                .matches("0( 0)*");
+        var offline =
+                shell.succeed(
+                        "helm get values prod -n %1$s --revision 1 -o yaml | helm install prod $CHART -n %1$s --dry-run=client -f -"
+                                .formatted(namespace));
+        assertThat(runPrinted(offline, "kubectl get secret")).isEqualTo(fingerprint);
+    }
+
+    @Test
+    void restoresADeletedNamespaceFromTheControlPlane() throws Exception {
+        var namespace = kubernetes.namespace("control-plane");
+        kubernetes.kubectl(
+                "label",
+                "--overwrite",
+                "namespace",
+                namespace,
+                "pod-security.kubernetes.io/enforce=privileged");
+        var release =
+                new HelmRelease(kubernetes, namespace)
+                        .encrypted()
+                        .with("{mode: controlPlane, rbac: {restoreObjects: true}}");
+        var notes = release.install();
+        try {
+            release.awaitArchived(1);
+            assertThat(runPrinted(notes, "helm test")).contains("Succeeded");
+            var shop = kubernetes.namespace("shop");
+            var contents =
+                    "kubectl -n %s get secret/db role/reader rolebinding/reader -o 'jsonpath={..data} {..rules} {..subjects}'"
+                            .formatted(shop);
+            var before =
+                    workstation()
+                            .succeed(
+                                    """
+                                    kubectl -n %1$s create secret generic db --from-literal=password=tea >&2
+                                    kubectl -n %1$s create role reader --verb=list --resource=pods >&2
+                                    kubectl -n %1$s create rolebinding reader --role=reader --user=alice >&2
+                                    """
+                                                    .formatted(shop)
+                                            + contents);
+            kubernetes.kubectl("delete", "namespace", shop);
+            release.awaitArchived(
+                    Long.parseLong(
+                            kubernetes
+                                    .kubectl("get", "--raw", "/api/v1/namespaces?limit=1")
+                                    .replaceAll("(?s).*?\"resourceVersion\":\"(\\d+)\".*", "$1")));
+
+            release.succeed("kube", "restore", "-c", "prod", "--namespace", shop, "--yes");
+
+            assertThat(workstation().succeed(contents))
+                    .isEqualTo(before)
+                    .contains("password", "pods", "alice");
+            assertThat(
+                            kubernetes
+                                    .kubectl(
+                                            "-n",
+                                            namespace,
+                                            "exec",
+                                            "deploy/prod-quorate",
+                                            "--",
+                                            "ls",
+                                            "/etc/quorate/etcd-tls")
+                                    .lines())
+                    .containsExactly("ca.crt", "healthcheck-client.crt", "healthcheck-client.key");
+        } finally {
+            // Deleting the namespace would leave the ClusterRole.
+            release.uninstall();
+        }
+    }
+
+    /// Returns a shell that also has Quorate, with an empty state directory.
+    private Workstation workstation() {
+        return kubernetes
+                .workstation()
+                .with(quorate.environment())
+                .with(Map.of("PATH", Quorate.binDirectory().toString()));
+    }
+
+    private static String printed(String notes, String start) {
+        return notes.substring(notes.indexOf("NOTES:"))
+                .lines()
+                .map(String::strip)
+                .filter(line -> line.startsWith(start))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private String runPrinted(String notes, String start) {
+        return workstation().succeed(printed(notes, start));
+    }
+}

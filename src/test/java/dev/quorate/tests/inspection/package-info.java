@@ -1,5 +1,0 @@
-/// End-to-end tests of backup inspection, key restores, drills and the runbook.
-@NullMarked
-package dev.quorate.tests.inspection;
-
-import org.jspecify.annotations.NullMarked;

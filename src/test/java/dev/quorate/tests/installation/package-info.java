@@ -1,5 +1,0 @@
-/// Tests of the launcher, the demo, the scripts and the release.
-@NullMarked
-package dev.quorate.tests.installation;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Tests of the adoption and in-place restore of kubeadm clusters, on test hosts.
-@NullMarked
-package dev.quorate.tests.kubeadm;
-
-import org.jspecify.annotations.NullMarked;

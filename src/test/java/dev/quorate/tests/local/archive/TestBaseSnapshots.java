@@ -1,0 +1,115 @@
+package dev.quorate.tests.local.archive;
+
+import dev.quorate.backup.archiver.BaseSnapshots;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.DigestKey;
+import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.history.ArchiverFindings;
+import dev.quorate.backup.history.LineageResolver;
+import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.repository.SnapshotUploader;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.bolt.TrailerRule;
+import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.OptionalLong;
+
+/// Takes base snapshots of a test cluster the way `backup now` does for a managed cluster.
+record TestBaseSnapshots(ArchiverContext context, OwnHistory own) implements BaseSnapshots {
+    private static final Duration DEADLINE = Duration.ofSeconds(20);
+
+    @Override
+    public Base take(String reason, ArchiverFindings findings)
+            throws IOException, InterruptedException {
+        var lineage =
+                own.lineage(
+                        context.backups().lineages(context.key().verifyingKey()),
+                        context.lineage(),
+                        "");
+        var resolver =
+                new LineageResolver(
+                        context.backups(),
+                        context.key(),
+                        new ChainKeys(new StoredClusterState(context.root()), context.recipients()),
+                        own,
+                        lineage,
+                        findings);
+        var file = Files.createTempFile(context.root(), "base", ".db");
+        try {
+            for (var endpoint : context.sources().inOrder()) {
+                try {
+                    var revision = context.changes().revision(endpoint, DEADLINE).revision();
+                    var member = context.etcd().probe(endpoint, DEADLINE).status().orElseThrow();
+                    var takenAt = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+                    try (var out = Files.newOutputStream(file)) {
+                        context.etcd().snapshot(endpoint, out, DEADLINE);
+                    }
+                    return Base.of(publish(resolver, file, takenAt, member, revision));
+                } catch (EtcdException unreachable) {
+                    System.err.println(unreachable.getMessage());
+                }
+            }
+            throw new IOException("no member provided a snapshot");
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    private Manifest publish(
+            LineageResolver resolver,
+            Path file,
+            Instant takenAt,
+            EndpointProbe.Status member,
+            long revision)
+            throws IOException, InterruptedException {
+        try (var snapshot = SnapshotFile.open(file)) {
+            if (!(snapshot.verify(TrailerRule.REQUIRED)
+                    instanceof SnapshotVerdict.Intact(var report))) {
+                throw new IOException("the snapshot is corrupt");
+            }
+            var assignment =
+                    resolver.assign(
+                            new LineageResolver.NewSnapshot(
+                                    snapshot, report, takenAt, false, Agreement.UNKNOWN));
+            var digest =
+                    DigestKey.publish(
+                            report.revision(),
+                            OptionalLong.of(report.keyspaceDigest()),
+                            context.recipients().any(),
+                            context.key());
+            var lineage =
+                    resolver.apply(assignment, new BackupId(takenAt, report.revision()), digest);
+            return context.backups()
+                    .publish(
+                            file,
+                            new SnapshotUploader.Draft(
+                                    "uid",
+                                    lineage,
+                                    "%016x".formatted(member.clusterId()),
+                                    member.version(),
+                                    new Manifest.Source("m", member.member(), revision),
+                                    report.revision(),
+                                    "test",
+                                    takenAt,
+                                    context.recipients(),
+                                    () -> new SnapshotUploader.Checked(report, List.of())),
+                            context.key(),
+                            new SnapshotUploader.Context(
+                                    () -> {}, InstantSource.system(), TransferListener.none()));
+        }
+    }
+}

@@ -1,0 +1,254 @@
+package dev.quorate.tests.local.dashboard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+
+import dev.quorate.manager.spec.local.TestPorts;
+import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.tests.support.ManagedCluster;
+import dev.quorate.tests.support.Quorate;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/// Tests the dashboard and the API of a daemon whose cluster has had a mass deletion.
+class DashboardIT {
+    private static final Duration DEADLINE = Duration.ofMinutes(2);
+    private static final int KEYS = 40;
+    private static final String HOSTILE = "/<img src=x onerror=alert(1)>/";
+    private static final String VALUE = "secret-value-";
+
+    @RegisterExtension private static final Quorate QUORATE = Quorate.forTheClass();
+
+    private static ManagedCluster cluster;
+    private static ApiClient api;
+
+    @BeforeAll
+    static void deleteKeys() throws Exception {
+        var port = TestPorts.free();
+        cluster = QUORATE.create("shop", 3, "3.6.16");
+        etcdctl("put", HOSTILE + "key", VALUE);
+        QUORATE.succeed("backup", "now", "-c", "shop");
+        QUORATE.start("daemon", "run", "--listen", "127.0.0.1:" + port);
+        api = new ApiClient(port, QUORATE.succeed("ui", "--token").out().strip(), "shop");
+        var endpoint = cluster.endpoints().getFirst();
+        for (int i = 0; i < KEYS; i++) {
+            cluster.etcdctl(endpoint, "put", "/orders/" + i, VALUE + i);
+        }
+        await("the daemon archives")
+                .atMost(DEADLINE)
+                .ignoreExceptions()
+                .until(DashboardIT::archived);
+        etcdctl("del", "--prefix", "/orders/");
+        await("the deletion is archived and counted")
+                .atMost(DEADLINE)
+                .until(() ->
+                        archived()
+                                && api.send("/clusters/shop/activity")
+                                        .body()
+                                        .contains("\"deletes\":" + KEYS));
+    }
+
+    private static boolean archived() throws Exception {
+        var status = api.get("/clusters/{name}", 200);
+        return status.at("/protection/archivedRevision").equals(status.path("revision"));
+    }
+
+    private static String etcdctl(String... arguments) throws Exception {
+        return cluster.etcdctl(cluster.endpoints().getFirst(), arguments);
+    }
+
+    @Test
+    @Tag("journey")
+    @Tag("smoke")
+    void operatorLogsInSeesAMemberFailAndRecoverAndRestoresDeletedKeys() throws Exception {
+        try (var chromium = Chromium.start()) {
+            var page = chromium.browser().newPage();
+            page.setDefaultTimeout(DEADLINE.toMillis());
+            var stateRoot = "http://127.0.0.1:" + api.port() + "/";
+            assertThat(page.navigate(stateRoot).status()).isEqualTo(401);
+            page.close();
+
+            page = chromium.browser().newPage();
+            page.setDefaultTimeout(DEADLINE.toMillis());
+            var problems = recordProblems(page, stateRoot);
+            var link = QUORATE.succeed("ui").out().strip();
+            page.navigate(link);
+            assertThat(page.url()).isEqualTo(stateRoot);
+            assertThat(page.evaluate("document.cookie")).isEqualTo("");
+            assertThat(chromium.browser().newPage().navigate(link).status())
+                    .as("the link in another browser")
+                    .isEqualTo(401);
+
+            page.locator("td a", text("shop")).click();
+            watchMemberFailAndRecover(page);
+            unfoldWaits(page);
+
+            page.locator("header a", text("Keys")).click();
+            page.locator("main", text(HOSTILE)).waitFor();
+            assertThat(page.locator("img").count()).isZero();
+            assertThat(page.content()).doesNotContain(VALUE);
+
+            page.locator("header a", text("Recovery")).click();
+            restoreDeletedKeys(page);
+            assertThat(problems).isEmpty();
+
+            // Stale data must not look current.
+            page.context().clearCookies();
+            page.locator("#offline").waitFor();
+        }
+    }
+
+    /// Records script errors, violations of the content security policy and external requests.
+    private static List<String> recordProblems(Page page, String stateRoot) {
+        var problems = new ArrayList<String>();
+        page.onPageError(problems::add);
+        page.onConsoleMessage(message -> {
+            if (message.type().equals("error")) {
+                problems.add(message.text());
+            }
+        });
+        page.onRequest(request -> {
+            if (!request.url().startsWith(stateRoot)) {
+                problems.add("request for " + request.url());
+            }
+        });
+        return problems;
+    }
+
+    /// The page is never reloaded here, so it has to refresh itself.
+    private static void watchMemberFailAndRecover(Page page) {
+        var member = page.locator("#members tr", text("shop-3")).first();
+        member.getByText("healthy").waitFor();
+
+        // Otherwise the daemon could restart the member between two refreshes.
+        QUORATE.succeed("cluster", "pause", "shop", "--reason", "test", "--yes");
+        try {
+            cluster.process("local-3").kill();
+            member.getByText("crashed").waitFor();
+            page.locator("#conditions", text("MemberUnhealthy")).waitFor();
+        } finally {
+            QUORATE.succeed("cluster", "resume", "shop", "--yes");
+        }
+        member.getByText("healthy").waitFor();
+        page.locator("#history", text("repair")).waitFor();
+    }
+
+    private static void unfoldWaits(Page page) throws IOException {
+        recordPastWait("first wait");
+        Locator first = page.locator("#waits td", text("first wait"));
+        page.locator("#waits", text("first wait")).waitFor();
+        assertThat(first.isVisible()).isFalse();
+        page.locator("#waits summary").click();
+
+        // This row becomes visible only if a refresh leaves the list unfolded.
+        recordPastWait("second wait");
+        page.locator("#waits td", text("second wait")).waitFor();
+    }
+
+    private static void recordPastWait(String text) throws IOException {
+        StoredClusterState state = ManagerState.open(QUORATE.stateRoot()).clusterDirectory("shop");
+        var wait = ClusterEvent.of(Instant.now(), "wait", text, "daemon");
+        state.append(wait);
+        state.append(wait.ended(Instant.now()));
+    }
+
+    private static void restoreDeletedKeys(Page page) throws Exception {
+        // Only the bars of deletes link to a range.
+        page.locator("#timeline svg a[href*='until='] rect").click();
+        page.locator("#plan", text(KEYS + " keys deleted")).waitFor();
+        var command = page.locator("#plan .command code").first().innerText();
+        assertThat(etcdctl("get", "--prefix", "/orders/")).isBlank();
+
+        // The operator answers the confirmation prompt.
+        var shell = new ProcessBuilder("sh", "-c", command + " --yes").redirectErrorStream(true);
+        shell.environment().putAll(QUORATE.environment());
+        shell.environment().put("PATH", Quorate.binDirectory() + ":" + System.getenv("PATH"));
+        var process = shell.start();
+        var output = process.inputReader().readAllAsString();
+
+        assertThat(process.waitFor()).as("%s%n%s", command, output).isZero();
+        assertThat(etcdctl("get", "--prefix", "/orders/", "--print-value-only").lines())
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.range(0, KEYS).mapToObj(i -> VALUE + i).toList());
+    }
+
+    private static Page.LocatorOptions text(String text) {
+        return new Page.LocatorOptions().setHasText(text);
+    }
+
+    @Test
+    @Tag("journey")
+    void everyPathMatchesTheOpenApiDocumentAndShowsNoValues() throws Exception {
+        await("key sizes")
+                .atMost(DEADLINE)
+                .until(() -> api.get("/clusters/{name}/keys", 200).path("snapshot").isObject());
+        var paths = api.document().path("paths").propertyNames();
+
+        assertThat(paths).hasSizeGreaterThan(10);
+        for (var path : paths) {
+            var body = api.get(path + "?at=" + Instant.now(), 200);
+            assertThat(body.toString()).doesNotContain(VALUE);
+        }
+        assertThat(api.get("/clusters/{name}/deletion-plan", 200).at("/deletions/0/keys").asInt())
+                .isEqualTo(KEYS);
+    }
+
+    @Test
+    void servesTheSameDocumentsAsTheCommands() {
+        Map.of(
+                        "/clusters", "cluster list",
+                        "/clusters/{name}/history", "cluster history",
+                        "/clusters/{name}/backups", "backup list",
+                        "/clusters/{name}/window", "backup status",
+                        "/clusters/{name}/schedules", "backup schedule list")
+                // The daemon may change something between the two reads.
+                .forEach((path, command) ->
+                        await(path)
+                                .atMost(DEADLINE)
+                                .untilAsserted(() ->
+                                        assertThat(api.get(path, 200))
+                                                .isEqualTo(documentOf(command))));
+    }
+
+    /// The API serves the recovery window without the archive's lag, which needs the cluster.
+    private static JsonNode documentOf(String command) {
+        var document = (ObjectNode) QUORATE.run((command + " -o json").split(" ")).json();
+        return document.without("archive");
+    }
+
+    @Test
+    void reportsErrorsAsTheCommandsDo() throws Exception {
+        var unknown = new ApiClient(api.port(), api.token(), "nowhere");
+        assertThat(unknown.get("/clusters/{name}", 404))
+                .isEqualTo(QUORATE.run("cluster", "status", "nowhere", "-o", "json").json());
+        for (var path : api.document().path("paths").propertyNames()) {
+            if (path.contains("{name}")) {
+                unknown.get(path + "?at=" + Instant.now(), 404);
+            }
+        }
+
+        api.get("/clusters/{name}/activity?from=yesterday", 400);
+        api.get("/clusters/{name}/activity?from=2999-01-01T00:00:00Z", 400);
+        api.get("/clusters/{name}/restore-plan", 400);
+        assertThat(api.send("/clusters/shop/values").body()).contains("NOT_FOUND");
+    }
+}

@@ -1,0 +1,262 @@
+package dev.quorate.tests.local.inspection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.quorate.app.activity.ActivitySeries.Writes;
+import dev.quorate.app.activity.ActivityService;
+import dev.quorate.app.activity.BackupDay;
+import dev.quorate.app.activity.KeyUsage;
+import dev.quorate.app.activity.RestoreAdvice;
+import dev.quorate.app.backup.DeletionBurst;
+import dev.quorate.app.wiring.Services;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.tests.support.Quorate;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/// Tests what a daemon records about a cluster, and the restore plans that are based on it.
+class ActivityIT {
+    private static final String NAME = ArchivedCluster.NAME;
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
+    private static final byte[] VALUE = "secret value".getBytes(UTF_8);
+
+    @RegisterExtension private final Quorate quorate = Quorate.forEachTest();
+    private final Instant start = Instant.now();
+
+    private Services services() {
+        return Services.system(quorate.environment(), InstantSource.system());
+    }
+
+    private static <T> T until(Callable<T> value, Predicate<T> condition) {
+        return await().atMost(DEADLINE)
+                .pollInterval(Duration.ofMillis(200))
+                .until(value, condition);
+    }
+
+    private static void awaitArchived(Cluster cluster, long revision) {
+        until(
+                () -> ArchiverHeartbeat.read(cluster.state()),
+                last ->
+                        last.filter(each ->
+                                        each.state().equals("streaming")
+                                                && each.archivedRevision() >= revision)
+                                .isPresent());
+    }
+
+    private long total(ActivityService activity, ToLongFunction<Writes> count) throws IOException {
+        return activity.series(NAME, start, Instant.now(), 100).buckets().stream()
+                .flatMap(bucket -> bucket.writes().stream())
+                .mapToLong(count)
+                .sum();
+    }
+
+    /// Puts 30 keys, takes a snapshot, deletes 20 of them, and changes a surviving key.
+    private void deleteByMistake(Cluster cluster, KeyValueClient keys) throws Exception {
+        awaitArchived(cluster, 1);
+        for (int i = 0; i < 30; i++) {
+            keys.put("/customers/eu/" + i, VALUE);
+        }
+        quorate.succeed("backup", "now", "-c", NAME);
+        for (int i = 0; i < 20; i++) {
+            keys.delete("/customers/eu/" + i);
+        }
+        awaitArchived(cluster, keys.put("/customers/eu/25", "changed".getBytes(UTF_8)));
+    }
+
+    private void run(RestoreAdvice.Command command) {
+        var words = (command.command().text() + " --yes").split(" ");
+        quorate.succeed(Arrays.copyOfRange(words, 1, words.length));
+    }
+
+    @Test
+    void recordsHistoryAcrossKillAndPlansRestoreOfDeletedKeys() throws Exception {
+        quorate.create(NAME, 1, "3.6.16");
+        var daemon = quorate.start("daemon", "run", "--listen", "off");
+        var activity = services().activity(AgeIdentities.NONE);
+        try (var cluster = services().clusters().open(NAME);
+                var keys =
+                        KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
+            deleteByMistake(cluster, keys);
+            until(() -> total(activity, Writes::puts), puts -> puts == 31);
+            daemon.kill();
+            long revision = keys.put("/other/key", VALUE);
+            quorate.start("daemon", "run", "--listen", "off");
+            awaitArchived(cluster, revision);
+
+            assertThat(until(() -> total(activity, Writes::puts), puts -> puts > 31)).isEqualTo(32);
+            assertThat(total(activity, Writes::deletes)).isEqualTo(20);
+            assertThat(activity.series(NAME, start, Instant.now(), 100).buckets())
+                    .anyMatch(bucket -> bucket.databaseBytes().isPresent());
+
+            var usage = until(() -> activity.keys(NAME), known -> known.snapshot().isPresent());
+            var prefix = usage.prefixes().getFirst();
+            assertThat(prefix.prefix()).isEqualTo("/customers/");
+            assertThat(prefix.size().orElseThrow().keys()).isEqualTo(30);
+            assertThat(prefix.perMinute().orElseThrow().deletes()).isPositive();
+            assertThat(usage.notices()).isEmpty();
+
+            var plan = activity.planBeforeDeletions(NAME, start, Instant.now());
+            assertThat(plan.deletions())
+                    .extracting(DeletionBurst::prefix, DeletionBurst::keys)
+                    .containsExactly(tuple("/customers/eu/", 20L));
+            assertThat(plan.point().orElseThrow().revision()).isEqualTo(31);
+            assertThat(plan.point().orElseThrow().loss())
+                    .startsWith("revisions 32 to 53 (22 changes)");
+            run(plan.commands().getFirst());
+            assertThat(keys.count("/customers/")).isEqualTo(30);
+            assertThat(keys.get("/customers/eu/25")).contains("changed".getBytes(UTF_8));
+            run(plan.commands().getLast());
+
+            var tooEarly = activity.planAt(NAME, start.minusSeconds(3600));
+            assertThat(tooEarly.problem()).isPresent();
+            assertThat(tooEarly.commands()).isNotEmpty();
+            assertThat(
+                            activity.planAt(NAME, plan.deletions().getFirst().until())
+                                    .point()
+                                    .orElseThrow()
+                                    .explanation())
+                    .anyMatch(sentence -> sentence.contains("resolves to revision"));
+
+            quorate.succeed("dr", "drill", "-c", NAME);
+            var timeline =
+                    until(
+                            () -> activity.timeline(NAME),
+                            known ->
+                                    !known.drills().isEmpty()
+                                            && known.snapshots().stream()
+                                                    .anyMatch(each ->
+                                                            each.level().equals("restored")));
+            assertThat(timeline.coverage())
+                    .singleElement()
+                    .matches(range -> range.lastRevision() >= 53);
+            assertThat(timeline.lineages()).hasSize(1);
+            assertThat(activity.backupDays(NAME).stream().mapToInt(BackupDay::succeeded).sum())
+                    .isGreaterThanOrEqualTo(2);
+        }
+    }
+
+    @Test
+    void plansForAllBurstsOfAnIncident() throws Exception {
+        quorate.create(NAME, 1, "3.6.16");
+        quorate.start("daemon", "run", "--listen", "off");
+        var activity = services().activity(AgeIdentities.NONE);
+        try (var cluster = services().clusters().open(NAME);
+                var keys =
+                        KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
+            awaitArchived(cluster, 1);
+            var names = new ArrayList<String>();
+            for (int type = 0; type < 10; type++) {
+                names.add("/registry/type%d/shop/a".formatted(type));
+            }
+            names.addAll(
+                    List.of(
+                            "flat-a",
+                            "flat-b",
+                            "/registry/pods/shop/a",
+                            "/registry/pods/shop/b",
+                            "/registry/pods/shop/c"));
+            long before = 0;
+            for (var name : names) {
+                before = keys.put(name, VALUE);
+            }
+            for (var name : names) {
+                keys.delete(name);
+            }
+            awaitArchived(cluster, before + names.size());
+            until(() -> total(activity, Writes::deletes), deletes -> deletes == names.size());
+
+            var plan = activity.planBeforeDeletions(NAME, start, Instant.now());
+
+            assertThat(plan.point().orElseThrow().revision()).isEqualTo(before);
+            assertThat(plan.notes())
+                    .contains("2 smaller bursts of deletions not shown.")
+                    .anyMatch(note -> note.contains("whole keyspace"));
+            assertThat(plan.commands().getFirst().description())
+                    .contains("/registry/pods/shop/", "without leases", "deleted on purpose");
+            assertThat(plan.commands())
+                    .filteredOn(each -> each.command().text().contains("restore keys"))
+                    .hasSize(10);
+            run(plan.commands().getFirst());
+            run(plan.commands().get(2));
+            assertThat(keys.count("/registry/")).isEqualTo(4);
+        }
+    }
+
+    @Test
+    void explainsWhatEncryptionHidesAndKeepsPrefixesOutOfEscrow(@TempDir Path directory)
+            throws Exception {
+        var age = EncryptionFixture.in(directory);
+        quorate.succeed(
+                "cluster",
+                "create",
+                NAME,
+                "-f",
+                age.writeSpec(quorate.stateRoot(), 1, "").toString());
+        quorate.start("daemon", "run", "--listen", "off");
+        var locked = services().activity(AgeIdentities.NONE);
+        var unlocked = services().activity(AgeIdentities.read(age.identity()));
+        try (var cluster = services().clusters().open(NAME);
+                var keys =
+                        KeyValueClient.of(cluster.endpoints(), cluster.credentials(), DEADLINE)) {
+            deleteByMistake(cluster, keys);
+        }
+        until(() -> total(locked, Writes::puts), puts -> puts == 31);
+
+        var hidden =
+                until(
+                        () -> locked.keys(NAME),
+                        usage -> !usage.analyzing() && !usage.prefixes().isEmpty());
+        assertThat(hidden.snapshot()).isEmpty();
+        assertThat(hidden.notices())
+                .singleElement()
+                .extracting(KeyUsage.Notice::text)
+                .asString()
+                .contains("encrypted");
+        assertThat(hidden.prefixes())
+                .singleElement()
+                .matches(prefix -> prefix.size().isEmpty() && prefix.perMinute().isPresent());
+        assertThat(until(() -> unlocked.keys(NAME), usage -> !usage.analyzing()).snapshot())
+                .isPresent();
+
+        var plan = locked.planBeforeDeletions(NAME, start, Instant.now());
+        assertThat(plan.deletions()).isEmpty();
+        assertThat(plan.point().orElseThrow().revision()).isLessThanOrEqualTo(31);
+        assertThat(plan.commands())
+                .hasSize(2)
+                .allMatch(command -> command.command().text().contains("--identity FILE"));
+        assertThat(unlocked.planBeforeDeletions(NAME, start, Instant.now()).deletions())
+                .extracting(DeletionBurst::keys)
+                .containsExactly(20L);
+        assertThat(locked.planAt(NAME, Instant.now().minusSeconds(1)))
+                .matches(at -> !at.commands().isEmpty());
+
+        // The backup is suspect after the deletions, but it updates the escrow.
+        quorate.run("backup", "now", "-c", NAME).expect(3);
+        var escrow =
+                age.shell(
+                        "age -d -i '%s' \"$(find '%s' -name escrow.age)\" | tar -xO"
+                                .formatted(age.recovery(), quorate.stateRoot()));
+        assertThat(escrow).contains("EtcdCluster").doesNotContain("customers");
+    }
+}

@@ -1,0 +1,335 @@
+package dev.quorate.tests.local.inspection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterConnector;
+import dev.quorate.manager.etcd.grpc.KeyValueClient;
+import dev.quorate.manager.observe.Observer;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.tests.support.InProcessCli;
+import dev.quorate.tests.support.MemberProcess;
+import dev.quorate.tests.support.S3Server;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import tools.jackson.databind.json.JsonMapper;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Causes each incident that the runbook covers, and recovers by running the runbook's commands.
+class RunbookIT {
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Set<Integer> DONE_OR_WARNED = Set.of(0, 3);
+
+    @TempDir private Path root;
+
+    @AfterEach
+    void killMembers() {
+        MemberProcess.killAll(root);
+    }
+
+    @Test
+    void recoversUnencryptedClusterWithDirectoryStore() throws Exception {
+        try (var fixture = ArchivedCluster.start(root.resolve("home"), "--local", "3")) {
+            runAll(new Scenario(fixture, Optional.empty()));
+        }
+    }
+
+    @Test
+    void recoversEncryptedClusterWithS3Store() throws Exception {
+        System.setProperty("aws.accessKeyId", S3Server.ACCESS_KEY_ID);
+        System.setProperty("aws.secretAccessKey", S3Server.SECRET_ACCESS_KEY);
+        try (var server = S3Server.start(Files.createDirectory(root.resolve("s3")))) {
+            server.createBucket("runbook");
+            var encryption = EncryptionFixture.in(root);
+            var stateRoot = root.resolve("home");
+            var bucket =
+                    """
+                        store: s3://runbook/some/where
+                        s3: {endpoint: "%s", region: us-east-1, pathStyle: true}\
+                    """
+                            .formatted(server.endpoint());
+            var file = encryption.writeSpec(stateRoot, 3, bucket);
+            try (var fixture = ArchivedCluster.start(stateRoot, "-f", file.toString())) {
+                runAll(new Scenario(fixture, Optional.of(encryption)));
+            }
+        }
+    }
+
+    private void runAll(Scenario scenario) throws Exception {
+        scenario.checkStatus();
+        scenario.loseMember();
+        scenario.deleteData();
+        scenario.fixture.stopArchiver();
+        scenario.loseManager();
+        scenario.loseQuorum();
+        scenario.loseEverything();
+        scenario.drill();
+        scenario.destroyOldCluster();
+    }
+
+    private final class Scenario {
+        private final ArchivedCluster fixture;
+        private final Optional<EncryptionFixture> encryption;
+
+        Scenario(ArchivedCluster fixture, Optional<EncryptionFixture> encryption) {
+            this.fixture = fixture;
+            this.encryption = encryption;
+        }
+
+        private String runbook() {
+            return fixture.quorate.succeed("dr", "runbook", "-c", ArchivedCluster.NAME).out();
+        }
+
+        private List<List<String>> section(String heading) {
+            return RunbookParser.of(runbook(), heading);
+        }
+
+        /// Runs a runbook command, replacing the identity placeholder with the real file.
+        private String execute(InProcessCli by, List<String> command) {
+            var words = new ArrayList<>(command);
+            encryption.ifPresent(keys -> {
+                Collections.replaceAll(words, "FILE", keys.identity().toString());
+                Collections.replaceAll(words, "ESCROW_IDENTITY", keys.recovery().toString());
+            });
+            var run = by.confirming(ArchivedCluster.NAME, words.toArray(String[]::new));
+            assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
+            return run.out();
+        }
+
+        private String execute(List<String> command) {
+            return execute(fixture.quorate, command);
+        }
+
+        private static List<String> with(List<String> command, String option, String value) {
+            var words = new ArrayList<>(command);
+            words.set(words.indexOf(option) + 1, value);
+            return words;
+        }
+
+        void checkStatus() {
+            var runbook = runbook();
+            var head = runbook.substring(0, runbook.indexOf("\n## "));
+            assertThat(RunbookParser.of(head)).hasSize(2).allSatisfy(this::execute);
+        }
+
+        void loseMember() throws Exception {
+            var lost = section("A member is down");
+            assertThat(lost).hasSize(3);
+            var name = ArchivedCluster.NAME + "-3";
+            process(host(name)).kill();
+            await("a leader among the remaining members")
+                    .atMost(DEADLINE)
+                    .pollInterval(Duration.ofMillis(500))
+                    .until(() ->
+                            DONE_OR_WARNED.contains(
+                                    fixture.quorate
+                                            .run("cluster", "status", ArchivedCluster.NAME)
+                                            .exitCode()));
+            execute(lost.get(0));
+            execute(with(lost.get(1), "start", name));
+            awaitHealthy();
+
+            process(host(name)).kill();
+            DurableFiles.deleteTree(data(host(name)).resolve("member"));
+            execute(with(lost.get(2), "replace", name));
+            awaitHealthy();
+        }
+
+        void deleteData() throws Exception {
+            for (int i = 0; i < 3; i++) {
+                fixture.keys.put("app/" + i, value("kept " + i));
+            }
+            fixture.etcdctl("del", "app/", "--prefix");
+            fixture.awaitArchived(fixture.keys.put("later", value("1")));
+            var deleted = section("Data was deleted");
+            assertThat(deleted).hasSize(4);
+            execute(deleted.get(1));
+            var find = new ArrayList<>(deleted.get(0));
+            find.addAll(List.of("-o", "json"));
+            var before =
+                    new JsonMapper()
+                            .readTree(execute(find))
+                            .path("items")
+                            .get(0)
+                            .path("revisionBefore")
+                            .asString();
+
+            var keys = with(with(deleted.get(2), "--prefix", "app/"), "--to-revision", before);
+            assertThat(fixture.keys.count("app/")).isZero();
+            execute(keys);
+            assertThat(fixture.keys.get("app/2")).contains(value("kept 2"));
+            assertThat(
+                            fixture.quorate
+                                    .succeed("cluster", "history", ArchivedCluster.NAME, "--steps")
+                                    .out())
+                    .containsPattern(
+                            "restore keys -c dev --prefix app/ --to-revision [0-9a-f]{16}-\\w+@"
+                                    + before)
+                    .contains("write 3 keys");
+
+            execute(with(deleted.get(3), "--to-revision", before));
+            expectKey(fixture.quorate, "dev-before", "app/1");
+            destroy(fixture.quorate, "dev-before");
+        }
+
+        void loseManager() throws Exception {
+            fixture.quorate.run("backup", "now", "-c", ArchivedCluster.NAME);
+            var lost = section("The manager is lost");
+            var stateRoot = fixture.quorate.stateRoot();
+            var copy = Files.createDirectory(root.resolve("copy"));
+            moveAllButMembers(stateRoot, copy);
+            moveAllButMembers(copy, stateRoot);
+            lost.subList(lost.size() - 5, lost.size() - 3).forEach(this::execute);
+            if (encryption.isPresent()) {
+                assertThat(lost).hasSize(6);
+                moveAllButMembers(stateRoot, Files.createDirectory(root.resolve("lost")));
+                assertThat(execute(lost.get(0))).contains("HEALTHY");
+            }
+
+            restoreElsewhere("second-manager", lost.subList(lost.size() - 3, lost.size()));
+        }
+
+        /// Leaves member data in place, as if it were outside the state directory.
+        private static void moveAllButMembers(Path from, Path to) throws IOException {
+            try (var parts = Files.list(from)) {
+                for (var part : parts.filter(part -> !part.endsWith("data")).toList()) {
+                    Files.move(part, to.resolve(from.relativize(part)));
+                }
+            }
+        }
+
+        void loseQuorum() throws Exception {
+            var lost = section("Quorum is lost");
+            assertThat(lost).hasSize(8);
+            MemberProcess.under(members()).subList(0, 2).forEach(MemberProcess::kill);
+            execute(lost.get(0));
+            awaitHealthy();
+
+            for (var member : MemberProcess.under(members()).subList(0, 2)) {
+                member.kill();
+                DurableFiles.deleteTree(member.dataDirectory().resolve("member"));
+            }
+            // The next commands restore into a new cluster, as an alternative to this one.
+            execute(Stream.concat(lost.get(1).stream(), Stream.of("--dry-run")).toList());
+            lost.subList(2, 5).forEach(this::execute);
+            assertThat(execute(lost.get(5))).contains("https://127.0.0.1:");
+            var issue = new ArrayList<>(lost.get(6));
+            Collections.replaceAll(issue, "app-certs", root.resolve("app-certs").toString());
+            assertThat(execute(issue)).contains("app-certs/key.pem");
+            expectKey(fixture.quorate, "dev-new", "app/2");
+            destroy(fixture.quorate, "dev-new");
+        }
+
+        void loseEverything() throws Exception {
+            MemberProcess.killAll(fixture.quorate.stateRoot());
+            var lost = section("Everything is lost");
+            if (encryption.isEmpty()) {
+                restoreElsewhere("new-machine", lost);
+                return;
+            }
+            assertThat(lost).hasSize(2);
+            DurableFiles.deleteTree(fixture.quorate.stateRoot());
+            execute(lost.get(0));
+            execute(lost.get(1));
+            expectKey(fixture.quorate, "dev", "app/0");
+        }
+
+        private void restoreElsewhere(String place, List<List<String>> commands) throws Exception {
+            var elsewhere = new InProcessCli(root.resolve(place));
+            assertThat(commands).hasSize(3);
+            commands.forEach(command -> execute(elsewhere, command));
+            expectKey(elsewhere, "dev-new", "app/0");
+            destroy(elsewhere, "dev-new");
+        }
+
+        void drill() {
+            var drill = section("Test the restore");
+            assertThat(drill).hasSize(2).allSatisfy(this::execute);
+        }
+
+        /// Runs last, because all other sections need this cluster.
+        void destroyOldCluster() {
+            var destroy = new ArrayList<>(section("Quorum is lost").getLast());
+            assertThat(destroy).containsExactly("cluster", "destroy", "-c", ArchivedCluster.NAME);
+
+            execute(destroy);
+        }
+
+        private void awaitHealthy() {
+            await("a healthy cluster")
+                    .atMost(DEADLINE)
+                    .pollInterval(Duration.ofMillis(500))
+                    .until(() ->
+                            fixture.quorate
+                                    .run("cluster", "status", ArchivedCluster.NAME, "-o", "json")
+                                    .json()
+                                    .path("health")
+                                    .asString()
+                                    .equals("HEALTHY"));
+        }
+
+        private String host(String member) {
+            return fixture.quorate
+                    .run("cluster", "status", ArchivedCluster.NAME, "-o", "json")
+                    .json()
+                    .path("members")
+                    .valueStream()
+                    .filter(found -> found.path("name").asString().equals(member))
+                    .findFirst()
+                    .orElseThrow()
+                    .path("host")
+                    .asString();
+        }
+
+        private Path members() {
+            return fixture.quorate.stateRoot().resolve("data").resolve(ArchivedCluster.NAME);
+        }
+
+        private Path data(String host) {
+            return members().resolve(host);
+        }
+
+        private MemberProcess process(String host) {
+            return MemberProcess.on(data(host)).orElseThrow();
+        }
+    }
+
+    private static byte[] value(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static void expectKey(InProcessCli manager, String name, String key) throws Exception {
+        var stateRoot = ManagerState.open(manager.stateRoot());
+        try (var cluster =
+                        ClusterConnector.system(InstantSource.system())
+                                .open(stateRoot, stateRoot.cluster(name).orElseThrow());
+                var keys =
+                        KeyValueClient.of(
+                                cluster.spec().hosts().stream().map(Observer::endpoint).toList(),
+                                Cluster.tls(cluster.pki()),
+                                DEADLINE)) {
+            assertThat(keys.get(key)).contains(value("kept " + key.substring(key.length() - 1)));
+        }
+    }
+
+    private static void destroy(InProcessCli manager, String name) {
+        manager.succeed("cluster", "destroy", name, "--confirm", name);
+    }
+}

@@ -1,0 +1,95 @@
+package dev.quorate.tests.local.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.repository.HourlyHistory;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.tests.support.FaultyProxy;
+import dev.quorate.tests.support.Quorate;
+import dev.quorate.tests.support.S3Server;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Counts the S3 requests of commands on a repository of one day and of two weeks.
+@Timeout(600)
+class RequestCountIT {
+    private static final Map<String, String> CREDENTIALS =
+            Map.of("AWS_ACCESS_KEY_ID", "any", "AWS_SECRET_ACCESS_KEY", "any");
+
+    @RegisterExtension private static final Quorate OWNER = Quorate.forTheClass(CREDENTIALS);
+    @RegisterExtension private static final Quorate NEW_MACHINE = Quorate.forTheClass(CREDENTIALS);
+
+    @Test
+    void requestsDoNotGrowWithTheRepository(@TempDir Path root) throws Exception {
+        try (var server = S3Server.startWithoutSignatures(root.resolve("s3"));
+                var proxy = FaultyProxy.inFrontOf(server.endpoint())) {
+            server.createBucket("backups");
+            var cluster = OWNER.create("prod", 1, "3.6.16");
+            var key = SigningKey.load(cluster.directory().resolve("pki/signer/key.pem"));
+            var bucket = new StoreAddress.Directory(root.resolve("s3/data/backups"));
+            try (var files = Stores.open(bucket)) {
+                var start = Instant.now().truncatedTo(ChronoUnit.HOURS).minus(Duration.ofDays(15));
+                var history =
+                        new HourlyHistory(
+                                files,
+                                "prod",
+                                key,
+                                Files.createDirectory(root.resolve("work")),
+                                start);
+
+                history.pass(24);
+                var young = count(proxy, key);
+                history.pass(13 * 24);
+                var old = count(proxy, key);
+
+                assertThat(old).isEqualTo(young);
+                // A backup needs the most, because it checks the owner before each write.
+                assertThat(old.values()).allMatch(requests -> requests <= 28);
+            }
+        }
+    }
+
+    private static Map<String, Integer> count(FaultyProxy proxy, SigningKey key) throws Exception {
+        // The daemon would have read the generated records as they were written.
+        run(OWNER, proxy, "restore plan --latest");
+        run(OWNER, proxy, "backup now");
+        run(OWNER, proxy, "restore plan --latest");
+        var counts = new LinkedHashMap<String, Integer>();
+        var trust = " --trust " + key.verifyingKey().fingerprint();
+        for (var command : List.of("backup list", "restore plan --latest")) {
+            counts.put(command, run(OWNER, proxy, command));
+            counts.put("new machine: " + command, run(NEW_MACHINE, proxy, command + trust));
+        }
+
+        counts.put("backup now", run(OWNER, proxy, "backup now"));
+        return counts;
+    }
+
+    /// Returns the number of requests, without the further pages of listings.
+    private static int run(Quorate quorate, FaultyProxy proxy, String command) throws Exception {
+        var arguments = new ArrayList<>(List.of(command.split(" ")));
+        arguments.addAll(List.of("-c", "prod", "--store", "s3://backups", "--s3-path-style"));
+        arguments.addAll(List.of("--s3-endpoint", proxy.endpoint().toString()));
+        proxy.clearRequests();
+        quorate.succeedInSubprocess(arguments.toArray(String[]::new));
+        return (int)
+                proxy.requests().stream()
+                        .filter(request -> !request.target().contains("continuation-token"))
+                        .count();
+    }
+}

@@ -1,5 +1,0 @@
-/// Tests defragmentation, the comparison of member data, and load tests.
-@NullMarked
-package dev.quorate.tests.maintenance;
-
-import org.jspecify.annotations.NullMarked;

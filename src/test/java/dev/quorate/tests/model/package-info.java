@@ -1,5 +1,0 @@
-/// Validates the simulation's etcd model against real etcd.
-@NullMarked
-package dev.quorate.tests.model;
-
-import org.jspecify.annotations.NullMarked;

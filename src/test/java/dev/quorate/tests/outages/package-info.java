@@ -1,5 +1,0 @@
-/// Tests of the repair and recovery of managed clusters whose servers fail, on test hosts.
-@NullMarked
-package dev.quorate.tests.outages;
-
-import org.jspecify.annotations.NullMarked;

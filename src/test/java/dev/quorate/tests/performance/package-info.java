@@ -1,5 +1,0 @@
-/// Tests that Quorate finds out why a real etcd is slow.
-@NullMarked
-package dev.quorate.tests.performance;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Tests of the in-place restore of StatefulSets, on a test host.
-@NullMarked
-package dev.quorate.tests.pods;
-
-import org.jspecify.annotations.NullMarked;

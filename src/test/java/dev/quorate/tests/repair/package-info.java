@@ -1,5 +1,0 @@
-/// Tests of the daemon's automatic repair against real etcd processes.
-@NullMarked
-package dev.quorate.tests.repair;
-
-import org.jspecify.annotations.NullMarked;

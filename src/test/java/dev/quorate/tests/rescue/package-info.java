@@ -1,5 +1,0 @@
-/// Tests `dr rescue` on damaged data directories of real etcd members.
-@NullMarked
-package dev.quorate.tests.rescue;
-
-import org.jspecify.annotations.NullMarked;

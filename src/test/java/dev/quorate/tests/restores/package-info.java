@@ -1,5 +1,0 @@
-/// End-to-end tests of restores and their verification.
-@NullMarked
-package dev.quorate.tests.restores;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// End-to-end tests of the daemon's scheduled jobs and archivers.
-@NullMarked
-package dev.quorate.tests.schedules;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Tests of clusters on servers, which share one [Fleet].
-@NullMarked
-package dev.quorate.tests.servers;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// End-to-end tests of snapshot backups to directories and S3.
-@NullMarked
-package dev.quorate.tests.snapshots;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// The soak test of the daemon, which `src/test/run soak` runs.
-@NullMarked
-package dev.quorate.tests.soak;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// End-to-end tests of the S3 store against a real server, with and without injected faults.
-@NullMarked
-package dev.quorate.tests.store;
-
-import org.jspecify.annotations.NullMarked;

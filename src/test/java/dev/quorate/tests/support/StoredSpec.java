@@ -1,0 +1,25 @@
+package dev.quorate.tests.support;
+
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.codec.SpecReader;
+import dev.quorate.manager.state.directory.SettingsConfirmation;
+import dev.quorate.manager.state.directory.SettingsGate;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// Changes a cluster's `cluster.yaml` without the checks of `cluster apply`.
+public final class StoredSpec {
+    private StoredSpec() {}
+
+    /// Writes the file, and confirms whatever it weakens. A plain edit would stay unconfirmed.
+    public static void writeConfirmed(Path file, String yaml) throws IOException {
+        ClusterSpec spec = SpecReader.readPublished(yaml).orElseThrow();
+        SettingsGate gate = new StoredClusterState(file.resolveSibling("")).settings();
+        gate.store(spec, SettingsConfirmation.of(gate.weakenings(spec)));
+        // Later edits look for this text.
+        Files.writeString(file, yaml);
+    }
+}

@@ -1,5 +1,0 @@
-/// Tests of adopted clusters whose members are systemd units, on test hosts.
-@NullMarked
-package dev.quorate.tests.systemd;
-
-import org.jspecify.annotations.NullMarked;
