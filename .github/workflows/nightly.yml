@@ -6,11 +6,13 @@ on:
 permissions:
   contents: read
 jobs:
+  full:
+    uses: ./.github/workflows/full.yml
   test:
     strategy:
       fail-fast: false
       matrix:
-        tier: [full, explore, soak]
+        tier: [explore, soak]
     uses: ./.github/workflows/test.yml
     with:
       tier: ${{ matrix.tier }}

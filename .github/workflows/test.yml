@@ -6,6 +6,9 @@ on:
   workflow_call:
     inputs:
       tier: {type: string, required: true}
+      # For the tier "part": its number, and the number of parts.
+      part: {type: number, default: 0}
+      parts: {type: number, default: 0}
 permissions:
   contents: read
 jobs:
@@ -15,9 +18,10 @@ jobs:
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init --volume /var/lib --volume /dev:/dev
-    timeout-minutes: ${{ (inputs.tier == 'full' || inputs.tier == 'explore') && 360 || 90 }}
+    timeout-minutes: ${{ (inputs.tier == 'part' || inputs.tier == 'explore') && 360 || 90 }}
     env:
       TIER: ${{ inputs.tier || 'ci' }}
+      PART: ${{ inputs.part }}/${{ inputs.parts }}
       QUORATE_COVERAGE: "true"
     steps:
       - uses: actions/checkout@v5
@@ -34,15 +38,16 @@ jobs:
           case $TIER in
             ci) .ci/run ;;
             explore) src/test/run explore 240 ;;
+            part) src/test/run part "$PART" ;;
             *) src/test/run "$TIER" ;;
           esac
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: reports-${{ env.TIER }}
+          name: reports-${{ env.TIER }}-${{ inputs.part || 0 }}
           path: |
             target/tests
+            !target/tests/scratch
             src/test/failed-seeds
             src/test/target/coverage
             src/test/target/soak.md
-            docs/reports/${{ env.TIER }}.md

@@ -24,6 +24,55 @@ classes_tagged() {
     done | class_names | uniq
 }
 
+# The tier check has the unit tests that match this pattern, and the default tier has all others.
+CHECKED_CLASSES='\.(conventions|simulation)\..*Test$'
+
+# Prints CLASS#METHOD for each method with the tag "seeds", which is the last annotation of its method.
+seeded_methods() {
+    local file class
+    grep -rlE '^ *@Tag\("seeds"\)' "${TEST_SOURCES[@]}" | sort | while read -r file; do
+        class=$(class_names <<<"$file")
+        sed -nE "/^ *@Tag\(\"seeds\"\)/ {n; s/^ *void (\w+)\(.*/$class#\1/p}" "$file"
+    done
+}
+
+default_classes() {
+    all_classes | grep 'Test$' | grep -vE "$CHECKED_CLASSES"
+    seeded_methods
+    classes_tagged journey
+}
+
+# These suites build and install the packages, the image and the chart.
+PACKAGING_SUITES=(local.installation hosts.packaging hosts.containers hosts.helm)
+
+# Prints the suites of part $1 of $2. The longest suite that is left goes to the part with the least work.
+suites_of_part() {
+    entries suites | sort -k2,2nr -k1,1 | awk -v part="$1" -v parts="$2" '{
+        least = 1
+        for (i = 2; i <= parts; i++) if (minutes[i] + 0 < minutes[least] + 0) least = i
+        minutes[least] += $2
+        if (least == part) print $1
+    }'
+}
+
+# The awk function suite_of(CLASS) returns the suite of a fully qualified class.
+SUITE_OF='function suite_of(class,   part, last, suite, i) {
+    last = split(class, part, ".")
+    if (part[3] == "tests") {
+        suite = part[4]
+        for (i = 5; i < last; i++) suite = suite "." part[i]
+        return suite
+    }
+    if (part[3] == "manager") return "etcd-manager"
+    if (part[3] == "web") return "daemon"
+    return part[3] == "io" || last == 3 ? "base" : part[3]
+}'
+
+# Prints the classes of exactly these suites, without those of the packages below them.
+classes_in_suites() {
+    all_classes | awk -v wanted=" $* " "$SUITE_OF"' index(wanted, " " suite_of($1) " ")'
+}
+
 # A suite is a package of src/test/java, or the unit tests of a module. A name includes the packages below it.
 classes_of_suite() {
     local directory

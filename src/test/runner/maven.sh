@@ -11,12 +11,33 @@ TIME_IS_UP=124
 # The value of SECONDS at which Maven is stopped, if there is a time limit.
 deadline=
 
+# Sets wall and busy to this machine's uptime and processor time, in hundredths of a second. Members and test hosts are
+# no children of a test JVM, so only the whole machine's figure includes them.
+read_clocks() {
+    local user nice system irq softirq
+    read -r wall _ </proc/uptime
+    wall=$((10#${wall/./}))
+    read -r _ user nice system _ _ irq softirq _ </proc/stat
+    busy=$((user + nice + system + irq + softirq))
+}
+
+# Shares the time since the last call among the classes $@, and appends their shares to the reports.
+account_time() {
+    local wall_before=$wall busy_before=$busy class
+    read_clocks
+    for class; do
+        echo "$class $(((wall - wall_before) / $#)) $(((busy - busy_before) / $#))" >>"$reports/times"
+    done
+}
+
 # Prints a line for each module that is compiled or tested, for each integration test class, and for each failed
 # class. After a silent minute, it prints what is running. Fails if a class has started and not finished.
 show_progress() {
-    local total=$1 finished=0 line module='' compiled='' shown_at=$SECONDS message class seconds
+    local total=$1 finished=0 line module='' compiled='' shown_at=$SECONDS message class seconds wall busy
     local -A running=() outcome=()
     local result='Tests run: ([0-9]+), Failures: [0-9]+, Errors: [0-9]+, Skipped: ([0-9]+)'
+    mkdir -p "$reports"
+    read_clocks
     # An exit code above 128 means that the read has timed out.
     while IFS= read -r -t 10 line || [ $? -gt 128 ]; do
         message=
@@ -26,10 +47,12 @@ show_progress() {
             compiled=$module
             message="  Compiling $module"
         elif [[ $line =~ \]\ Running\ (dev\.quorate[A-Za-z0-9.]+)$ ]]; then
-            class=${BASH_REMATCH[1]##*.}
+            class=${BASH_REMATCH[1]}
+            account_time "${!running[@]}"
             running[$class]=$((${running[$class]:-0} + 1))
         elif [[ $line =~ $result,\ Time\ elapsed:\ ([0-9]+).*\ in\ (dev\.quorate[A-Za-z0-9.]+)$ ]]; then
-            seconds=${BASH_REMATCH[3]} class=${BASH_REMATCH[4]##*.}
+            seconds=${BASH_REMATCH[3]} class=${BASH_REMATCH[4]}
+            account_time "${!running[@]}"
             if [[ $line = *'<<<'* ]]; then
                 outcome[$class]=failed
             elif [ "${BASH_REMATCH[1]}" != "${BASH_REMATCH[2]}" ]; then
@@ -41,16 +64,19 @@ show_progress() {
             unset "running[$class]"
             finished=$((finished + 1))
             case ${outcome[$class]:-skipped}:$class in
-                failed:*) message="  [$finished/$total] $class FAILED after ${seconds}s" ;;
-                skipped:*IT) message="  [$finished/$total] $class was skipped" ;;
-                passed:*IT) message="  [$finished/$total] $class passed in ${seconds}s" ;;
+                failed:*) message="  [$finished/$total] ${class##*.} FAILED after ${seconds}s" ;;
+                skipped:*IT) message="  [$finished/$total] ${class##*.} was skipped" ;;
+                passed:*IT) message="  [$finished/$total] ${class##*.} passed in ${seconds}s" ;;
             esac
             unset "outcome[$class]"
         elif [[ $line =~ $result$ && ${BASH_REMATCH[1]} != 0 && ${class:-} = *Test ]]; then
             message="  [$finished/$total] Unit tests in $module: ${BASH_REMATCH[1]} run"
         fi
         if [ -z "$message" ] && [ $((SECONDS - shown_at)) -ge 60 ]; then
-            message="  In progress: $module ${!running[*]}"
+            message="  In progress: $module"
+            for class in "${!running[@]}"; do
+                message+=" ${class##*.}"
+            done
         fi
         if [ -n "$message" ]; then
             say "$message"
@@ -95,6 +121,10 @@ has_new_classes() {
         [ -n "$(find {./*,cli/*,certs/base,src/test}/target/{classes,test-classes} -name '*.class' -newer "$BUILT" -print -quit 2>/dev/null)" ]
 }
 
+discard_test_classes() {
+    rm -rf {./*,cli/*,certs/base,src/test}/target/{test-classes,maven-status/maven-compiler-plugin/testCompile}
+}
+
 discard_classes() {
     rm -rf {./*,cli/*,certs/base,src/test}/target/{classes,test-classes,maven-status} cli/target/lib/.stamp "$UNCHECKED"
 }
@@ -108,11 +138,16 @@ jar_is_current() {
 # Builds the jar unless it is current. $1 is "checked", or "quick" to leave out Error Prone.
 build() {
     checks=$1
-    # Maven would take the classes of another build, such as the launcher's, for checked and the tests for current.
-    if has_new_classes || [[ $checks = checked && -e $UNCHECKED ]]; then
+    # Another build, such as the launcher's, has checked nothing. Maven would take the tests for current after it.
+    if has_new_classes; then
+        discard_test_classes
+        touch "$UNCHECKED"
+    fi
+    if [[ $checks = checked && -e $UNCHECKED ]]; then
         discard_classes
     fi
     if jar_is_current; then
+        say "Quorate is already built"
         return
     fi
     say "Building Quorate and its tests"
@@ -139,7 +174,7 @@ run_tests() {
         "-Dit.test=${integration:-None}" -Dfailsafe.failIfNoSpecifiedTests=false
     )
     case $tier in
-        default) tags= ;;
+        default | check) tags= ;;
         smoke) tags=smoke ;;
         full) tags='!explore' ;;
         explore) tags='explore|sampled' ;;

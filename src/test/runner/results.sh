@@ -14,16 +14,9 @@ read_reports() {
 
 # Prints a line for each class: suite, class, seconds, tests, failed tests and skipped tests.
 class_results() {
-    read_reports '/^<testsuite / {
+    read_reports "$SUITE_OF"' /^<testsuite / {
         last = split(attribute("name"), part, ".")
-        suite = part[3]
-        if (suite == "tests") {
-            suite = part[4]
-            for (i = 5; i < last; i++) suite = suite "." part[i]
-        }
-        if (suite == "manager") suite = "etcd-manager"
-        if (suite == "web") suite = "daemon"
-        if (suite == "io" || last == 3) suite = "base"
+        suite = suite_of(attribute("name"))
         print suite, part[last], attribute("time"), attribute("tests"), attribute("failures") + attribute("errors"), attribute("skipped")
     }'
 }
@@ -113,7 +106,7 @@ print_failures() {
         echo "  Details: ${report%.xml}.txt"
         if [[ $report =~ /seed-([0-9]+)/ ]]; then
             echo "  Repeat:  src/test/run replay ${BASH_REMATCH[1]} $test"
-        elif [[ $action = default || $action = smoke ]]; then
+        elif [[ $action = default || $action = check || $action = smoke ]]; then
             echo "  Repeat:  src/test/run $action $test"
         else
             echo "  Repeat:  src/test/run $test"
@@ -147,11 +140,11 @@ full_report() {
     if has_passed; then
         outcome=passed
     fi
-    sed -i "\$s/\$/ ($((SECONDS / 60)) minutes)/" "$output/sources"
     cat <<TEXT
 # Full test run
 
-Written by \`src/test/run full\`. Each run replaces this page. Two classes run at a time.
+Written by \`src/test/run full\`. Each run replaces this page. Two classes run at a time, and each gets half of the wall time and
+of the machine's processor time while both run. A suite that exceeds its budget in \`src/test/suites\` is marked, and does not fail.
 
 - When: $(date -u +%Y-%m-%dT%H:%M:%SZ)
 - Sources: $(paste -sd';' "$output/sources" | sed 's/;/; /g')
@@ -159,11 +152,12 @@ Written by \`src/test/run full\`. Each run replaces this page. Two classes run a
 - Java: $java_build
 - etcd: $(versions_of 'default|full' | paste -sd' ')
 - Outcome: $outcome. $(totals)
+- Left out: $(cat "$output/omitted" 2>/dev/null || echo nothing)
 
 ## Suites
 
-| Suite | Seconds of all classes | Tests | Failed | Skipped |
-|---|---|---|---|---|
+| Suite | Wall minutes | Budget | Processor minutes | Tests | Failed | Skipped |
+|---|---|---|---|---|---|---|
 $(suite_rows)
 
 ## Slowest classes
@@ -175,6 +169,30 @@ TEXT
 }
 
 suite_rows() {
-    class_results | awk '{seconds[$1] += $3; tests[$1] += $4; failed[$1] += $5; skipped[$1] += $6}
-        END {for (s in tests) printf "| %s | %.0f | %d | %d | %d |\n", s, seconds[s], tests[s], failed[s], skipped[s]}' | sort
+    {
+        entries suites | sed 's/^/budget /'
+        find "$reports" -name times -exec sed 's/^/time /' {} +
+        class_results | sed 's/^/result /'
+    } | awk "$SUITE_OF"'
+        $1 == "budget" {budget[$2] = $3}
+        $1 == "time" {wall[suite_of($2)] += $3 / 6000; processor[suite_of($2)] += $4 / 6000}
+        $1 == "result" {tests[$2] += $5; failed[$2] += $6; skipped[$2] += $7}
+        END {
+            for (s in tests) {
+                limit = wall[s] > budget[s] ? budget[s] ", **exceeded**" : budget[s]
+                printf "| %s | %.1f | %s | %.1f | %d | %d | %d |\n", s, wall[s], limit, processor[s], tests[s], failed[s], skipped[s]
+            }
+        }' | sort
+}
+
+# Adds a problem unless the parts in the directories $@ are of one commit, have passed, and have each class exactly once.
+check_parts() {
+    local part difference
+    for part; do
+        [ ! -s "$part/problems" ] || problems+=("$(<"$part/problems")")
+        [ -e "$part/problems" ] || problems+=("The part in $part did not finish.")
+        [ "$(<"$part/commit")" = "$(commit)" ] || problems+=("The part in $part ran on $(<"$part/commit"), not on $(commit).")
+    done
+    difference=$(comm -3 <(all_classes) <(cat "${@/%//classes}" | sort) | tr -d '\t' | uniq)
+    [ -z "$difference" ] || problems+=("These classes were not in exactly one part:"$'\n'"$difference")
 }

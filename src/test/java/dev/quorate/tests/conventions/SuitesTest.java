@@ -62,6 +62,46 @@ class SuitesTest {
                                         + Pattern.quote(second.substring(at + 1))));
     }
 
+    /// The report of the hosted workflow would otherwise fail every night.
+    @Test
+    void jobsOfTheHostedWorkflowHaveEachClassExactlyOnce() throws Exception {
+        String workflow = Repository.read(repository.root().resolve(".github/workflows/full.yml"));
+        String jobs = workflow.replaceFirst("(?s).* part: \\[(.*?)].*", "$1").replace(",", "");
+        String count = workflow.replaceFirst("(?s).* parts: (\\d+).*", "$1");
+        String script =
+                """
+                . src/test/runner/classes.sh
+                entries() { grep -v '^#' src/test/$1; }
+                for job in %s; do classes_in_suites $(suites_of_part $job %s); done
+                """
+                        .formatted(jobs, count);
+
+        Process listing =
+                new ProcessBuilder("bash", "-c", script)
+                        .directory(repository.root().toFile())
+                        .start();
+
+        assertThat(listing.inputReader().lines())
+                .containsExactlyInAnyOrderElementsOf(
+                        repository.sources().stream()
+                                .map(Path::toString)
+                                .filter(file -> file.matches(".*/src/test/java/.*(Test|IT)\\.java"))
+                                .map(file ->
+                                        file.replaceAll(".*/src/test/java/|\\.java", "")
+                                                .replace('/', '.'))
+                                .toList());
+    }
+
+    /// The runner finds these methods by the line after the tag.
+    @Test
+    void tagSeedsIsTheLastAnnotationOfItsMethod() {
+        assertThat(repository.sources())
+                .noneMatch(source ->
+                        Pattern.compile("(?m)^ *@Tag\\(\"seeds\"\\)\\n(?! +void )")
+                                .matcher(Repository.read(source))
+                                .find());
+    }
+
     /// A mistyped tag would silently move a test to another tier.
     @Test
     void everyTagIsDocumented() {

@@ -23,6 +23,7 @@ class TestRunnerTest {
     /// outcome.
     private static final String MAVEN =
             """
+            echo "$*" >options
             for option; do
                 case $option in
                     -Dtests.reports=*) reports=${option#*=} ;;
@@ -90,6 +91,96 @@ class TestRunnerTest {
                 .contains("[3/3] JourneyIT passed in 7s", "Tests run: 3, Failures: 0", "PASSED")
                 .doesNotContain("[INFO]");
         assertThat(checkout.resolve("target/tests/default/maven.log")).content().contains("[INFO]");
+    }
+
+    @Test
+    void defaultTierAndCheckTogetherRunEveryUnitTest() throws Exception {
+        write("src/test/java/dev/quorate/tests/conventions/StyleTest.java", "");
+        write(
+                "src/test/java/dev/quorate/tests/simulation/DayTest.java",
+                "    @Tag(\"seeds\")\n    void works() {\n");
+
+        run("").expect(0);
+        assertThat(takeClassesThatRan())
+                .containsExactly("SweepTest", "KeyTest", "DayTest", "JourneyIT");
+        assertThat(checkout.resolve("options")).content().contains("DayTest#works", "-Dquick");
+
+        run("check").expect(0);
+        assertThat(takeClassesThatRan()).containsExactly("StyleTest", "DayTest");
+        assertThat(checkout.resolve("options")).content().doesNotContain("#works", "-Dquick");
+    }
+
+    @Test
+    void onlyTheTierCheckRebuildsWhatTheLauncherHasBuilt() throws Exception {
+        Path built = checkout.resolve("certs/target/classes/Key.class");
+        for (String file :
+                List.of(
+                        "certs/target/classes/Key.class",
+                        "cli/target/lib/quorate.jar",
+                        "cli/target/lib/.stamp")) {
+            write(file, "");
+        }
+
+        assertThat(run("").expect(0).out()).doesNotContain("Building");
+        assertThat(built).exists();
+
+        assertThat(run("check KeyTest").expect(0).out()).contains("Building");
+        assertThat(built).doesNotExist();
+    }
+
+    @Test
+    void partsCombineIntoOneReportOnlyIfEachClassIsInExactlyOne() throws Exception {
+        write("src/test/suites", "certs 2 a\napp 1 b\nlocal.repair 3 c\n");
+        run("part 1/2").expect(0);
+        assertThat(takeClassesThatRan()).containsExactly("FaultIT", "JourneyIT");
+        run("part 2/2").expect(0);
+        assertThat(takeClassesThatRan()).containsExactly("SweepTest", "KeyTest");
+
+        run("combine target/tests/part-*").expect(0);
+
+        assertThat(checkout.resolve("docs/reports/full.md"))
+                .content()
+                .contains("part 1/2", "part 2/2", "passed. Tests run: 4");
+        assertThat(run("combine target/tests/part-1").expect(1).out())
+                .contains("not in exactly one part", "KeyTest");
+        assertThat(run("combine target/tests/part-{1,2,2}").expect(1).out())
+                .contains("not in exactly one part", "KeyTest");
+        write("KeyTest", "crashes");
+        run("part 2/2").expect(1);
+        assertThat(run("combine target/tests/part-*").expect(1).out())
+                .contains("Maven did not run all tests");
+    }
+
+    @Test
+    void reportMarksAnExceededBudgetAndPasses() throws Exception {
+        write("src/test/suites", "certs 2 a\napp 1 b\nlocal.repair 3 c\n");
+        run("part 1/1").expect(0);
+        Path times = checkout.resolve("target/tests/part-1/reports/times");
+        assertThat(times).content().containsPattern("dev.quorate.certs.KeyTest \\d+ \\d+");
+        Files.writeString(
+                times,
+                "dev.quorate.certs.KeyTest 18000 30000\ndev.quorate.app.SweepTest 3000 600\n");
+
+        run("combine target/tests/part-1").expect(0);
+
+        assertThat(checkout.resolve("docs/reports/full.md"))
+                .content()
+                .contains("| certs | 3.0 | 2, **exceeded** | 5.0 |", "| app | 0.5 | 1 | 0.1 |");
+    }
+
+    @Test
+    void fullTierSaysThatItLeftOutThePackagingSuites() throws Exception {
+        write("src/test/java/dev/quorate/tests/hosts/packaging/PackageIT.java", "");
+
+        assertThat(run("full --no-packaging").expect(0).out())
+                .contains("left out the packaging suites");
+
+        assertThat(takeClassesThatRan()).hasSize(4).doesNotContain("PackageIT");
+        assertThat(checkout.resolve("docs/reports/full.md"))
+                .content()
+                .contains("Left out: the packaging suites");
+        run("full").expect(0);
+        assertThat(takeClassesThatRan()).contains("PackageIT");
     }
 
     @Test

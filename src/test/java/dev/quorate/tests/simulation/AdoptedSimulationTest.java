@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /// Disturbs the repair of an adopted member: once at each side effect, and several times at random.
@@ -219,18 +218,13 @@ class AdoptedSimulationTest {
         }
     }
 
-    static LongStream seeds() {
-        long first = TestTier.seed(1);
-        int sample = TestTier.current().isThorough() ? 50 : 4;
-        return LongStream.range(
-                first,
-                first
-                        + Integer.getInteger(
-                                "simulation.adopted.seeds", TestTier.sampleOr(sample, 500)));
+    static List<Long> seeds() {
+        return TestTier.seeds("simulation.adopted.seeds", 1, 1, 4, TestTier.sampleOr(50, 500));
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("seeds")
     void repairsOneMemberAfterRandomMishaps(long seed) throws IOException {
         var random = new SplittableRandom(seed);
         AdoptedStory.play(

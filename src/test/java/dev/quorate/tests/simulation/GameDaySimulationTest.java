@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Gatherers;
-import java.util.stream.LongStream;
 
 /// Plays the game days on the model. `-Dsimulation.gamedays=N` sets the number of seeds, and
 /// `-Dtests.seed=N` the first.
@@ -43,15 +42,11 @@ class GameDaySimulationTest {
     }
 
     @Test
+    @Tag("seeds")
     void printedCommandsRecoverTheClusterAndStatusTellsTheTruth() {
-        long first = TestTier.seed(1);
-        int count =
-                Integer.getInteger(
-                        "simulation.gamedays", TestTier.current().isThorough() ? 200 : 4);
 
         List<String> failures =
-                LongStream.range(first, first + count)
-                        .boxed()
+                TestTier.seeds("simulation.gamedays", 1, 1, 4, 200).stream()
                         .gather(
                                 Gatherers.mapConcurrent(
                                         2 * Runtime.getRuntime().availableProcessors(),

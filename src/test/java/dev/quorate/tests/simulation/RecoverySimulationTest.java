@@ -15,22 +15,17 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Gatherers;
-import java.util.stream.LongStream;
 
 /// Plays seeds of [RecoveryDay]. `-Dsimulation.recoveries=N` sets their number, and
 /// `-Dtests.seed=N` the first.
 @Tag("sampled")
 class RecoverySimulationTest {
     @Test
+    @Tag("seeds")
     void losesNoWriteThatASurvivorHasWhileFaultsBeginAndEnd() {
-        long first = TestTier.seed(1);
-        int count =
-                Integer.getInteger(
-                        "simulation.recoveries", TestTier.current().isThorough() ? 200 : 8);
 
         List<String> failures =
-                LongStream.range(first, first + count)
-                        .boxed()
+                TestTier.seeds("simulation.recoveries", 1, 2, 8, 200).stream()
                         .gather(
                                 Gatherers.mapConcurrent(
                                         Runtime.getRuntime().availableProcessors(),

@@ -29,14 +29,11 @@ class SettingsSimulationTest {
     }
 
     @Test
+    @Tag("seeds")
     void protectionIsNeverWeakenedWithoutConfirmation() throws IOException {
-        long first = TestTier.seed(1);
-        int count =
-                Integer.getInteger(
-                        "simulation.settings.seeds", TestTier.current().isThorough() ? 100 : 4);
 
         var failures = new ArrayList<String>();
-        for (long seed = first; seed < first + count; seed++) {
+        for (long seed : TestTier.seeds("simulation.settings.seeds", 1, 1, 4, 100)) {
             failureOf(seed).ifPresent(failures::add);
         }
 

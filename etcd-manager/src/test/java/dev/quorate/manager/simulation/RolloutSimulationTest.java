@@ -26,7 +26,7 @@ import java.util.SplittableRandom;
 class RolloutSimulationTest {
     private static final Duration AT = Duration.ofMinutes(1);
     private static final boolean FULL = TestTier.current().isThorough();
-    private static final int SEEDS = Integer.getInteger("rollout.seeds", FULL ? 200 : 15);
+
     private static final String FLAG = "--snapshot-count=5000";
 
     enum Change {
@@ -78,6 +78,7 @@ class RolloutSimulationTest {
     @ParameterizedTest
     @EnumSource
     @Tag("sampled")
+    @Tag("seeds")
     void finishesOrRollsBackDespiteFaults(Change change) {
         var kinds =
                 List.of(
@@ -93,8 +94,7 @@ class RolloutSimulationTest {
                         Kind.MANAGER_KILLED_BEFORE_EFFECT,
                         Kind.RESPONSE_LOST,
                         Kind.REQUEST_LOST);
-        var first = TestTier.seed(1);
-        for (var seed = first; seed < first + SEEDS; seed++) {
+        for (long seed : TestTier.seeds("rollout.seeds", 1, 2, 15, 200)) {
             var random = new SplittableRandom(seed).split();
             var members = random.nextInt(3) == 0 ? 5 : 3;
             var broken = random.nextInt(3) == 0 ? random.nextInt(members) : -1;

@@ -42,6 +42,17 @@ class SimulationTest {
         }
     }
 
+    /// The test above also checks the mix of faults, which needs many seeds.
+    @Test
+    @Tag("seeds")
+    void firstSeedsPreserveInvariants() {
+        var report =
+                new SeedRunner(ScenarioGenerator::storm, BugHooks.NONE).execute(FIRST_SEED, 20);
+
+        failOnViolation(report, ScenarioGenerator::storm);
+        assertThat(report.ends()).containsKey("healthy");
+    }
+
     private static void failOnViolation(
             SeedRunner.Report report, LongFunction<Scenario> scenarios) {
         report.first()

@@ -3,12 +3,14 @@ package dev.quorate.manager.simulation;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /// The tier that `src/test/run` is running. It decides how much of its search a test with the tag
 /// `sampled` covers: a fixed sample as a regression test, and new seeds or every case in
 /// [#EXPLORE].
 public enum TestTier {
     DEFAULT,
+    CHECK,
     SMOKE,
     FULL,
     EXPLORE;
@@ -20,6 +22,28 @@ public enum TestTier {
     /// Returns the seed of this `explore` run, or `fixed` in the other tiers.
     public static long seed(long fixed) {
         return Long.getLong("tests.seed", fixed);
+    }
+
+    /// Returns the seeds of a simulation. The default tier runs the first `few`, and the tier
+    /// `check` the rest of the first `checked`.
+    ///
+    /// @param property the system property that replaces the number of seeds
+    /// @param first the first seed, unless `explore` chooses one
+    /// @param thorough the number of seeds in the full tier and in `explore`
+    public static List<Long> seeds(
+            String property, long first, int few, int checked, int thorough) {
+        long start = seed(first);
+        Integer given = Integer.getInteger(property);
+        if (given != null) {
+            return LongStream.range(start, start + given).boxed().toList();
+        }
+        LongStream seeds =
+                switch (current()) {
+                    case DEFAULT, SMOKE -> LongStream.range(start, start + few);
+                    case CHECK -> LongStream.range(start + few, start + checked);
+                    case FULL, EXPLORE -> LongStream.range(start, start + thorough);
+                };
+        return seeds.boxed().toList();
     }
 
     /// Returns `sample`, or `explored` in the tier `explore`.

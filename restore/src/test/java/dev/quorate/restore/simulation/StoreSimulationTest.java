@@ -43,10 +43,10 @@ class StoreSimulationTest {
 
     @Test
     @Tag("sampled")
+    @Tag("seeds")
     void preservesInvariants() throws Exception {
-        var count = TestTier.current().isThorough() ? SEEDS_THOROUGH : SEEDS;
-        var first = TestTier.seed(1);
-        assertNoViolations(first, first + Integer.getInteger("simulation.stores.seeds", count) - 1);
+        List<Long> chosen = TestTier.seeds("simulation.stores.seeds", 1, 4, SEEDS, SEEDS_THOROUGH);
+        assertNoViolations(chosen.getFirst(), chosen.getLast());
     }
 
     private static void assertNoViolations(long first, long last) throws Exception {

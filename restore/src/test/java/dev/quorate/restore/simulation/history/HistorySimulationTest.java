@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /// Tests that every restore is a state that a cluster really had; see [HistorySimulation].
 class HistorySimulationTest {
-    /// The default tier has one encrypted run with faults, and one run without.
+    /// The first two seeds are one encrypted run with faults, and one run without.
     private static final int FIRST_SEED = 4;
 
     private static final int SEEDS = 2;
@@ -27,14 +27,13 @@ class HistorySimulationTest {
 
     @Test
     @Tag("sampled")
+    @Tag("seeds")
     void restoresOnlyStatesThatExisted() throws Exception {
-        int count =
-                Integer.getInteger(
-                        "simulation.histories.seeds",
-                        TestTier.current().isThorough() ? SEEDS_THOROUGH : SEEDS);
-        long first = TestTier.seed(FIRST_SEED);
+
         var failed = new ArrayList<String>();
-        for (long seed = first; seed < first + count; seed++) {
+        for (long seed :
+                TestTier.seeds(
+                        "simulation.histories.seeds", FIRST_SEED, 1, SEEDS, SEEDS_THOROUGH)) {
             var violation = HistorySimulation.run(directory, seed, PlantedBug.NONE);
             violation.ifPresent(System.out::println);
             violation.ifPresent(story -> failed.add(story.lines().findFirst().orElseThrow()));

@@ -1,0 +1,37 @@
+# Runs the full tier on one commit in parallel jobs, and combines their reports.
+name: Full tier
+on:
+  workflow_call:
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  part:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6, 7, 8]
+    uses: ./.github/workflows/test.yml
+    with:
+      tier: part
+      part: ${{ matrix.part }}
+      parts: 8
+  report:
+    needs: part
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
+      - uses: actions/download-artifact@v4
+        with: {pattern: reports-part-*, path: target/parts}
+      - name: Check that each class ran in exactly one job, and write the report
+        run: src/test/run combine target/parts/*/target/tests/part-*
+      - name: Show the report
+        if: ${{ !cancelled() }}
+        run: cat docs/reports/full.md >>"$GITHUB_STEP_SUMMARY"
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with: {name: report-full, path: docs/reports/full.md}
