@@ -42,9 +42,6 @@ default_classes() {
     classes_tagged journey
 }
 
-# These suites build and install the packages, the image and the chart.
-PACKAGING_SUITES=(local.installation hosts.packaging hosts.containers hosts.helm)
-
 # Prints the suites of part $1 of $2. The longest suite that is left goes to the part with the least work.
 suites_of_part() {
     entries suites | sort -k2,2nr -k1,1 | awk -v part="$1" -v parts="$2" '{
