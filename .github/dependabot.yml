@@ -12,6 +12,12 @@ updates:
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: weekly}
+  - package-ecosystem: gomod
+    directory: /src/test/oracle
+    schedule: {interval: monthly}
+    groups:
+      etcd:
+        patterns: ["*"]
   - package-ecosystem: pip
     directory: /.github/site
     schedule: {interval: monthly}

@@ -27,6 +27,8 @@ jobs:
         with: {distribution: temurin, java-version: "25"}
       - uses: actions/download-artifact@v4
         with: {pattern: reports-part-*, path: target/parts}
+      - name: Remove the report of an earlier run
+        run: rm docs/reports/full.md
       - name: Check that each class ran in exactly one job, and write the report
         run: src/test/run combine target/parts/*/target/tests/part-*
       - name: Show the report

@@ -131,8 +131,16 @@ summarize() {
     fi
 }
 
+# Prints the same text in every clone of one commit. The report of an earlier run does not count as a change.
 commit() {
-    git describe --always --exclude='*' --dirty=' with uncommitted changes' 2>/dev/null || echo unknown
+    local id
+    if ! id=$(git rev-parse HEAD 2>/dev/null); then
+        echo unknown
+    elif git diff --quiet HEAD -- ':!docs/reports/full.md'; then
+        echo "${id:0:12}"
+    else
+        echo "${id:0:12} with uncommitted changes"
+    fi
 }
 
 full_report() {
@@ -187,7 +195,7 @@ suite_rows() {
 
 # Adds a problem unless the parts in the directories $@ are of one commit, have passed, and have each class exactly once.
 check_parts() {
-    local part difference
+    local part difference missing
     for part; do
         [ ! -s "$part/problems" ] || problems+=("$(<"$part/problems")")
         [ -e "$part/problems" ] || problems+=("The part in $part did not finish.")
@@ -195,4 +203,7 @@ check_parts() {
     done
     difference=$(comm -3 <(all_classes) <(cat "${@/%//classes}" | sort) | tr -d '\t' | uniq)
     [ -z "$difference" ] || problems+=("These classes were not in exactly one part:"$'\n'"$difference")
+    # A class whose tests all belong to the tier explore has no result.
+    missing=$(comm -23 <(all_classes) <(classes_tagged explore) | without_results)
+    [ -z "$missing" ] || problems+=("These classes have no result:"$'\n'"$missing")
 }

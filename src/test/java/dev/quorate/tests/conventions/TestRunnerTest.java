@@ -3,6 +3,7 @@ package dev.quorate.tests.conventions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.quorate.io.DurableFiles;
 import dev.quorate.tests.support.CommandRun;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -152,6 +153,19 @@ class TestRunnerTest {
     }
 
     @Test
+    void combinedReportFailsIfAPartHasNoResults() throws Exception {
+        write("src/test/suites", "certs 2 a\napp 1 b\nlocal.repair 3 c\n");
+        run("part 1/2").expect(0);
+        run("part 2/2").expect(0);
+        DurableFiles.deleteTree(checkout.resolve("target/tests/part-2/reports"));
+
+        assertThat(run("combine target/tests/part-*").expect(1).out())
+                .contains("have no result", "KeyTest");
+
+        assertThat(checkout.resolve("docs/reports/full.md")).content().contains("Outcome: failed");
+    }
+
+    @Test
     void reportMarksAnExceededBudgetAndPasses() throws Exception {
         write("src/test/suites", "certs 2 a\napp 1 b\nlocal.repair 3 c\n");
         run("part 1/1").expect(0);
@@ -262,13 +276,15 @@ class TestRunnerTest {
         write("FaultIT", "passes");
         write("KeyTest", "passes");
 
+        write("certs/src/test/java/dev/quorate/certs/AddedTest.java", "");
+
         run("again").expect(0);
 
-        assertThat(takeClassesThatRan()).containsExactly("KeyTest", "FaultIT");
+        assertThat(takeClassesThatRan()).containsExactly("AddedTest", "KeyTest", "FaultIT");
         assertThat(checkout.resolve("docs/reports/full.md"))
                 .content()
                 .contains(
-                        "again with", "passed. Tests run: 4", "| FaultIT | local.repair | 7 | 1 |");
+                        "again with", "passed. Tests run: 5", "| FaultIT | local.repair | 7 | 1 |");
     }
 
     @Test

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 
 /// Tests that the recovery window stays restorable under store, cluster and manager faults.
 class StoreSimulationTest {
-    /// The seeds of the default tier. They must detect every planted bug.
+    /// The seeds of the tier check. They must detect every planted bug.
     private static final int SEEDS = 25;
 
     private static final int SEEDS_THOROUGH = 300;
