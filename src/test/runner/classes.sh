@@ -84,9 +84,9 @@ classes_of_suite() {
 classes_named() {
     local name class found
     for name; do
-        if [[ $name =~ ^[a-z.-]+$ ]]; then
+        if [[ $name =~ ^[a-z][a-z.-]*$ ]]; then
             found=$(classes_of_suite "$name")
-        elif [[ $name =~ ^([A-Za-z0-9.]+)(#[A-Za-z0-9]+)?$ ]]; then
+        elif [[ $name =~ ^([A-Za-z][A-Za-z0-9.]*)(#[A-Za-z0-9]+)?$ ]]; then
             class=${BASH_REMATCH[1]}
             found=$(all_classes | sed -nE "/(^|\.)$class\$/s/\$/${BASH_REMATCH[2]}/p")
         else

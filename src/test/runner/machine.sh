@@ -89,6 +89,7 @@ create_scratch() {
     ln -s "$root" "$scratch/checkout"
     ln -s "$scratch" "$SCRATCH_LINK"
     trap remove_scratch EXIT
+    trap 'echo "The run was interrupted, and has no result."; exit 130' INT
     mkdir -p "$scratch/cache/etcd" "$cache/test"
     # The fixtures prepare these files on first use.
     ln -s "$cache/test" "$scratch/cache/test"

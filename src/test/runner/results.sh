@@ -202,7 +202,7 @@ check_parts() {
         [ "$(<"$part/commit")" = "$(commit)" ] || problems+=("The part in $part ran on $(<"$part/commit"), not on $(commit).")
     done
     difference=$(comm -3 <(all_classes) <(cat "${@/%//classes}" | sort) | tr -d '\t' | uniq)
-    [ -z "$difference" ] || problems+=("These classes were not in exactly one part:"$'\n'"$difference")
+    [ -z "$difference" ] || problems+=("These classes were not in exactly one part, so a part is missing or was given twice:"$'\n'"$difference")
     # A class whose tests all belong to the tier explore has no result.
     missing=$(comm -23 <(all_classes) <(classes_tagged explore) | without_results)
     [ -z "$missing" ] || problems+=("These classes have no result:"$'\n'"$missing")
