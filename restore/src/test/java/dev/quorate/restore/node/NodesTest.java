@@ -385,6 +385,28 @@ class NodesTest {
     }
 
     @Test
+    void refusesAVoterThatRespondsAndHasNoHost() {
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() ->
+                        omitted(nodes(node(1), node(2), node(3)), withResponseFrom(4, voters(4))))
+                .withMessageContaining("no host in the spec runs member etcd4")
+                .extracting(OperatorException::failure)
+                .isEqualTo(Failure.REFUSED);
+    }
+
+    @Test
+    void namesASilentHostThatMayRunAVoterUnderAnotherAddress() {
+        assertThatExceptionOfType(OperatorException.class)
+                .isThrownBy(() ->
+                        omitted(
+                                nodes(Map.of("h3", SILENT), node(1), node(2)),
+                                withResponseFrom(4, view(List.of(voter(1), voter(2), voter(4))))))
+                .withMessageContainingAll("member etcd4", "cannot inspect: h3")
+                .extracting(OperatorException::failure)
+                .isEqualTo(Failure.REFUSED);
+    }
+
+    @Test
     void omitsAVanishedMemberOnlyWithTheOverride() throws Exception {
         String vanished = "https://192.0.2.9:2379";
         remember(

@@ -96,6 +96,7 @@ class EtcdUnitTest {
                     /usr/bin/etcd                                   | DynamicUser=yes   | has DynamicUser
                     /usr/bin/etcd                                   | MissingFile=/x    | needs /x
                     /usr/bin/etcd --data-dir /a/b --wal-dir /a      | User=root         | cannot be renamed
+                    /usr/bin/etcd  | Environment=ETCD_FORCE_NEW_CLUSTER=true            | has --force-new-cluster
                     /usr/bin/etcd --name ../a                       | User=root         | unusable --name
                     """)
     void refusesWhatCouldHideASetting(String command, String property, String reason) {

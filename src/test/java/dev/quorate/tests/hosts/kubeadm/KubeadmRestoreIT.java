@@ -187,18 +187,12 @@ public class KubeadmRestoreIT {
 
         var file = QUORATE.stateRoot().resolve("clusters/prod/cluster.yaml");
         var spec = Files.readString(file);
-        Files.writeString(file, spec.replaceFirst(" *- name: h3\n.*\n", ""));
-        var uncovered = run(LATEST);
         Files.writeString(
                 file,
                 spec.replace("address: " + last.address(), "address: " + last.address() + "0"));
         var unreachable = run(LATEST);
-        Files.writeString(file, Files.readString(file).replace("- name: h3", "- name: third"));
-        var renamed = run(LATEST);
         Files.writeString(file, spec);
-        uncovered.expectRefusal(6, "no host in the spec runs member h3");
         unreachable.expectRefusal(15, "h3", "etcd still responds");
-        renamed.expectRefusal(6, "member h3", "cannot inspect: third");
 
         // This comes last, because the kubelet restarts a pod when either of its manifests is
         // removed.

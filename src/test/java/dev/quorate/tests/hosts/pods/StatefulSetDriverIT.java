@@ -15,8 +15,9 @@ import dev.quorate.tests.support.hosts.PodCluster;
 import dev.quorate.tests.support.hosts.TestHost;
 
 import org.awaitility.Awaitility;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
@@ -25,7 +26,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -51,14 +51,20 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
                     "get pods/portforward",
                     "create pods/portforward");
 
+    @TempDir static Path directory;
+    @AutoClose private static PodCluster kubernetes;
+
     @TempDir Path files;
 
-    private @Nullable PodCluster kubernetes;
     private String namespace = "";
+
+    @BeforeAll
+    static void startNode() throws Exception {
+        kubernetes = PodCluster.start(directory);
+    }
 
     @Override
     protected void start() throws Exception {
-        kubernetes = PodCluster.start(files);
         namespace = kubernetes.etcd("contract", VOLUME_ROOT, WAL_DIR).namespace();
         var key = files.resolve("key.pem").toString();
         var spec =
@@ -84,10 +90,8 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
     }
 
     @AfterEach
-    void stop() throws Exception {
-        if (kubernetes != null) {
-            kubernetes.close();
-        }
+    void deleteNamespaces() {
+        kubernetes.deleteNamespaces();
     }
 
     @Override
@@ -109,22 +113,16 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         kubectl(
                 "create rolebinding restorer --role restorer --serviceaccount %s:restorer"
                         .formatted(namespace));
-        Path file = Files.copy(kubernetes().kubeconfig(), files.resolve("restorer.conf"));
+        Path file = Files.copy(kubernetes.kubeconfig(), files.resolve("restorer.conf"));
         String token = kubectl("create token restorer").strip();
-        kubernetes()
-                .kubectl(
-                        "--kubeconfig=" + file,
-                        "config",
-                        "set-credentials",
-                        "restorer",
-                        "--token=" + token);
-        kubernetes()
-                .kubectl(
-                        "--kubeconfig=" + file,
-                        "config",
-                        "set-context",
-                        "--current",
-                        "--user=restorer");
+        kubernetes.kubectl(
+                "--kubeconfig=" + file,
+                "config",
+                "set-credentials",
+                "restorer",
+                "--token=" + token);
+        kubernetes.kubectl(
+                "--kubeconfig=" + file, "config", "set-context", "--current", "--user=restorer");
         return file;
     }
 
@@ -145,7 +143,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
     }
 
     private String kubectl(String arguments) {
-        return kubernetes().kubectl("-n %s %s".formatted(namespace, arguments).split(" "));
+        return kubernetes.kubectl("-n %s %s".formatted(namespace, arguments).split(" "));
     }
 
     private AutoCloseable demandReplicas() throws Exception {
@@ -170,7 +168,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         String scale =
                 "kubectl -n %s patch statefulset etcd --dry-run=server -p '{\"spec\":{\"replicas\":0}}'"
                         .formatted(namespace);
-        Callable<Boolean> admitted = () -> kubernetes().workstation().run(scale).exitCode() == 0;
+        Callable<Boolean> admitted = () -> kubernetes.workstation().run(scale).exitCode() == 0;
         kubectl("apply -f " + policy);
         Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !admitted.call());
         return () -> {
@@ -203,7 +201,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
     /// The tag then says nothing about the version, as under APISIX.
     @Override
     protected List<Obstacle> stopEtcd() {
-        TestHost node = kubernetes().node();
+        TestHost node = kubernetes.node();
         String image =
                 kubectl(
                                 "get statefulset etcd -o"
@@ -219,9 +217,5 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
         return List.of(
                 Obstacle.nearlyFull(node, volume).foundOnlyInFull(),
                 Obstacle.unwritable(node, volume).foundOnlyInFull());
-    }
-
-    private PodCluster kubernetes() {
-        return Objects.requireNonNull(kubernetes);
     }
 }

@@ -355,12 +355,8 @@ class StatefulSetRestoreIT {
                         "its owner, Service etcd",
                         container + ".env += [{name: \"ETCD_DISASTER_RECOVERY\", value: \"yes\"}]",
                         "could replace the restored data",
-                        container + ".command[2] = \"--data-dir=/tmp/etcd\"",
-                        "/tmp/etcd is not on a volume",
                         container + ".command[2] = \"--data-dir=/var/lib/etcd/other\"",
-                        "data is not in /var/lib/etcd/other",
-                        container + ".command += [\"--force-new-cluster\"]",
-                        "would start a cluster of its own");
+                        "data is not in /var/lib/etcd/other");
         for (var refusal : refusals.entrySet()) {
             kubectl(etcd, "delete statefulset etcd --cascade=orphan");
             kubernetes

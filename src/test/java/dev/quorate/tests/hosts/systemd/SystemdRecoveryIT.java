@@ -50,8 +50,15 @@ class SystemdRecoveryIT extends SystemdScenario {
     }
 
     @Test
-    void recoversWritesThatFrozenMembersAcceptWhileThePromptWaits() throws Exception {
+    void recoversFromFrozenAndOutdatedMembersAndNoticesChangesAfterThePlan() throws Exception {
         start(Style.DEBIAN, "3.4.23");
+
+        recoverWritesThatFrozenMembersAcceptWhileThePromptWaits();
+        restoreBecauseTheStartedMembersAreOlderThanTheBackups();
+        refuseSettingsThatChangeAfterThePlanAndReportAMemberThatExits();
+    }
+
+    private void recoverWritesThatFrozenMembersAcceptWhileThePromptWaits() throws Exception {
         put(1, "before");
         List<TestHost> frozen = List.of(node(1), node(2));
         frozen.forEach(node -> node.succeed("systemctl kill -s STOP etcd"));
@@ -80,9 +87,29 @@ class SystemdRecoveryIT extends SystemdScenario {
         assertServes("while the prompt waits", 1, 2, 3);
     }
 
-    @Test
-    void refusesSettingsThatChangeAfterThePlanAndReportsAMemberThatExits() throws Exception {
-        start(Style.DEBIAN, "3.4.23");
+    private void restoreBecauseTheStartedMembersAreOlderThanTheBackups() throws Exception {
+        etcd.nodes()
+                .forEach(node ->
+                        node.succeed(
+                                "systemctl stop etcd; cp -a /var/lib/etcd/default /srv/image"));
+        etcd.nodes().forEach(node -> node.succeed("systemctl start --no-block etcd"));
+        etcd.nodes().forEach(etcd::awaitHealthy);
+        put(1, "only in the backup");
+        run("backup now -c prod").expect(0);
+        etcd.nodes()
+                .forEach(node ->
+                        node.succeed(
+                                "systemctl stop etcd; rm -r /var/lib/etcd/default; mv /srv/image"
+                                        + " /var/lib/etcd/default"));
+
+        run(RECOVER).expectRefusal(6, "the backups have revision");
+
+        run(LATEST).expect(0);
+        assertServes("only in the backup", 1, 2, 3);
+    }
+
+    /// Leaves the cluster without quorum.
+    private void refuseSettingsThatChangeAfterThePlanAndReportAMemberThatExits() {
         String dropIn = "[Service]\nRestart=no\nExecStartPre=/usr/bin/test ! -e /srv/broken";
         SystemdEtcd.append(node(3), "/etc/systemd/system/etcd.service.d/check.conf", dropIn);
         node(3).succeed("systemctl daemon-reload");
@@ -103,29 +130,6 @@ class SystemdRecoveryIT extends SystemdScenario {
                                         "dr recover-quorum -c prod")
                                 .err())
                 .contains("etcd has exited on node h3");
-    }
-
-    @Test
-    void reportsTheLossIfTheStartedMembersAreOlderThanTheBackups() throws Exception {
-        start(Style.DEBIAN, "3.4.23");
-        etcd.nodes()
-                .forEach(node ->
-                        node.succeed(
-                                "systemctl stop etcd; cp -a /var/lib/etcd/default /srv/image"));
-        etcd.nodes().forEach(node -> node.succeed("systemctl start --no-block etcd"));
-        etcd.nodes().forEach(etcd::awaitHealthy);
-        put(1, "only in the backup");
-        run("backup now -c prod").expect(0);
-        etcd.nodes()
-                .forEach(node ->
-                        node.succeed(
-                                "systemctl stop etcd; rm -r /var/lib/etcd/default; mv /srv/image"
-                                        + " /var/lib/etcd/default"));
-
-        run(RECOVER).expectRefusal(6, "the backups have revision");
-
-        run(LATEST).expect(0);
-        assertServes("only in the backup", 1, 2, 3);
     }
 
     @Test

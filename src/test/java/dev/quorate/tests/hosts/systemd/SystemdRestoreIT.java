@@ -6,10 +6,12 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.quorate.manager.simulation.TestTier;
 import dev.quorate.tests.support.AdoptedRelease;
+import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.TestCache;
 import dev.quorate.tests.support.hosts.SystemdEtcd;
 import dev.quorate.tests.support.hosts.SystemdEtcd.Style;
 import dev.quorate.tests.support.hosts.TestHost;
+import dev.quorate.tests.support.hosts.TestHosts;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,21 +33,9 @@ class SystemdRestoreIT extends SystemdScenario {
                     + " sort | xargs stat -c '%n %s %a' | grep -v '.d '; cat /etc/default/etcd"
                     + " /etc/etcd.env /etc/main.yaml 2>&1 | sha256sum";
 
-    @Test
-    void estimatesTheOutageFromTheSettingsOfTheUnits() throws Exception {
-        start(Style.KUBESPRAY, AdoptedRelease.VERSION);
-        etcd.useKubesprayTiming(AdoptedRelease.VERSION);
-
-        assertThat(run(LATEST + " --dry-run").expect(0).err())
-                .contains("start 53s", "add about 50s to the outage");
-    }
-
     static List<Arguments> installations() {
-        var eachStyle =
-                List.of(
-                        arguments(Style.DEBIAN, "3.4.23"),
-                        arguments(Style.KUBESPRAY, AdoptedRelease.VERSION),
-                        arguments(Style.YAML, "3.7.3"));
+        var eachStyle = List.of(arguments(Style.DEBIAN, "3.4.23"), arguments(Style.YAML, "3.7.3"));
+
         return TestTier.sampleOr(eachStyle, List.of(arguments(Style.KUBESPRAY, "3.5.35")));
     }
 
@@ -54,6 +44,108 @@ class SystemdRestoreIT extends SystemdScenario {
     @Tag("sampled")
     void restoresResumesAfterARebootAndUndoes(Style style, String version) throws Exception {
         start(style, version);
+
+        restoreResumeAfterARebootAndUndo();
+    }
+
+    @Test
+    void adoptsKubesprayFromOneNodeAndRestoresItAfterRefusals() throws Exception {
+        etcd = SystemdEtcd.start(Style.KUBESPRAY, AdoptedRelease.VERSION);
+
+        adoptOneNodeAndThenTheOthersAsPrinted();
+        assertEstimateFollowsTheSettingsOfTheSlowestUnit();
+        assertRefusalsStopNothing();
+        restoreResumeAfterARebootAndUndo();
+    }
+
+    private void adoptOneNodeAndThenTheOthersAsPrinted() throws Exception {
+        List<String> logins =
+                etcd.nodes().stream().map(node -> TestHosts.USER + "@" + node.address()).toList();
+        quorate.succeed("host", "trust", "--yes", "--ssh", String.join(",", logins));
+
+        CommandRun adopted =
+                quorate.succeed(
+                        "cluster",
+                        "adopt",
+                        "-c",
+                        "prod",
+                        "--yes",
+                        "--ssh",
+                        logins.getFirst(),
+                        "--ssh-key",
+                        etcd.hosts().identityFile().toString());
+
+        assertThat(adopted.err())
+                .contains("Restore in place: not ready", "no host in the spec runs member h2");
+        assertThat(quorate.run("cluster", "status", "-c", "prod").out())
+                .contains("HEALTHY", "restore in place: not ready (checked ");
+        String suggested =
+                adopted.err().replaceFirst("(?s).*quorate (cluster adopt [^#]*?) +#.*", "$1");
+        assertThat(quorate.succeed((suggested + " --yes").split(" ")).err())
+                .contains("Restore in place: ready");
+        assertThat(spec()).contains("unit: ", etcd.style().unit);
+    }
+
+    /// The settings apply at the next start, so the estimate needs no restart.
+    private void assertEstimateFollowsTheSettingsOfTheSlowestUnit() throws Exception {
+        node(2).succeed("cp -p /etc/etcd.env /root/etcd.env");
+        SystemdEtcd.append(
+                node(2),
+                "/etc/etcd.env",
+                "ETCD_ELECTION_TIMEOUT=5000\nETCD_FEATURE_GATES=InitialCorruptCheck=true");
+
+        assertThat(run(LATEST + " --dry-run").expect(0).err())
+                .contains("start 53s", "add about 50s to the outage");
+
+        node(2).succeed("mv /root/etcd.env /etc/etcd.env");
+    }
+
+    private void assertRefusalsStopNothing() throws Exception {
+        var processes = node(1).succeed("pidof etcd");
+        var last = node(3);
+
+        last.succeed(
+                "cd /usr/local/bin; mv etcd real; printf '#!/bin/sh\\nexec docker run etcd\\n'"
+                        + " >etcd; chmod +x etcd");
+        var container = run(LATEST);
+        container.expectRefusal(6, "node h3", "a script may start a container");
+        assertThat(container.out()).contains("systemctl stop etcd", "snapshot restore");
+        last.succeed("cd /usr/local/bin; mv real etcd");
+
+        for (var change :
+                Map.of(
+                                "ETCD_DATA_DIR=/var/lib/other", "not where its settings say",
+                                "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://h3:2380",
+                                        "but its member has")
+                        .entrySet()) {
+            SystemdEtcd.append(last, "/etc/etcd.env", change.getKey());
+            run(LATEST).expectRefusal(6, change.getValue());
+            last.succeed("sed -i '$d' /etc/etcd.env");
+        }
+
+        last.succeed("echo Nice=1 >>/etc/systemd/system/etcd.service");
+        run(LATEST).expectRefusal(6, "sudo systemctl daemon-reload");
+        last.succeed("systemctl daemon-reload; iptables -I INPUT -p tcp --dport 22 -j DROP");
+        run(LATEST + OVERRIDE).expectRefusal(15, "h3", "etcd still responds there");
+        last.succeed("iptables -F");
+
+        // Without access, a healthy cluster looks as if it had no quorum.
+        var ca = quorate.stateRoot().resolve("clusters/prod/etcd-ca.crt");
+        String trusted = Files.readString(ca);
+        Files.writeString(
+                ca,
+                last.succeed(
+                        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other -keyout"
+                                + " /dev/null"));
+        run(RECOVER).expectRefusal(6, "cannot tell whether");
+        Files.writeString(ca, trusted);
+
+        assertThat(node(1).succeed("pidof etcd")).isEqualTo(processes);
+        assertThat(node(1).succeed("ls /var/lib/etcd")).isEqualTo("member");
+    }
+
+    private void restoreResumeAfterARebootAndUndo() throws Exception {
+        Style style = etcd.style();
         var files = node(1).succeed(OWNERS_FILES);
         var members = etcdctl(1, "member list");
         put(1, "good");
@@ -149,52 +241,6 @@ class SystemdRestoreIT extends SystemdScenario {
                                         .exitCode()
                                 == 0);
         assertThat(database.succeed("systemctl show -p MainPID patroni")).isEqualTo(process);
-    }
-
-    @Test
-    void refusesWhatItDoesNotUnderstandBeforeStoppingAnything() throws Exception {
-        start(Style.KUBESPRAY, AdoptedRelease.VERSION);
-        var processes = node(1).succeed("pidof etcd");
-        var last = node(3);
-
-        last.succeed(
-                "cd /usr/local/bin; mv etcd real; printf '#!/bin/sh\\nexec docker run etcd\\n'"
-                        + " >etcd; chmod +x etcd");
-        var container = run(LATEST);
-        container.expectRefusal(6, "node h3", "a script may start a container");
-        assertThat(container.out()).contains("systemctl stop etcd", "snapshot restore");
-        last.succeed("cd /usr/local/bin; mv real etcd");
-
-        for (var change :
-                Map.of(
-                                "ETCD_DATA_DIR=/var/lib/other", "not where its settings say",
-                                "ETCD_FORCE_NEW_CLUSTER=true", "has --force-new-cluster",
-                                "ETCD_INITIAL_ADVERTISE_PEER_URLS=https://h3:2380",
-                                        "but its member has")
-                        .entrySet()) {
-            SystemdEtcd.append(last, "/etc/etcd.env", change.getKey());
-            run(LATEST).expectRefusal(6, change.getValue());
-            last.succeed("sed -i '$d' /etc/etcd.env");
-        }
-
-        last.succeed("echo Nice=1 >>/etc/systemd/system/etcd.service");
-        run(LATEST).expectRefusal(6, "sudo systemctl daemon-reload");
-        last.succeed("systemctl daemon-reload; iptables -I INPUT -p tcp --dport 22 -j DROP");
-        run(LATEST + OVERRIDE).expectRefusal(15, "h3", "etcd still responds there");
-        last.succeed("iptables -F");
-
-        // Without access, a healthy cluster looks as if it had no quorum.
-        var ca = quorate.stateRoot().resolve("clusters/prod/etcd-ca.crt");
-        assertThat(ca).exists();
-        Files.writeString(
-                ca,
-                last.succeed(
-                        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other -keyout"
-                                + " /dev/null"));
-        run(RECOVER).expectRefusal(6, "cannot tell whether");
-
-        assertThat(node(1).succeed("pidof etcd")).isEqualTo(processes);
-        assertThat(node(1).succeed("ls /var/lib/etcd")).isEqualTo("member");
     }
 
     @Test
