@@ -113,7 +113,8 @@ public class KubeadmRebuildIT {
         assertThat(run(lost, "cluster status prod -o wide").words())
                 .contains("control plane files are not saved", "--escrow-recipient");
         assertThat(versions()).isEmpty();
-        run(lost, "cluster apply -c prod --yes --escrow-recipient " + recipient).expect(0);
+        run(lost, "cluster apply -c prod --yes --confirm prod --escrow-recipient " + recipient)
+                .expect(0);
         assertThat(run(lost, "cluster status prod -o wide").words())
                 .contains("has not read the control plane files yet");
         var daemon = lost.start("daemon", "run", "--listen", "127.0.0.1:" + TestPorts.free());

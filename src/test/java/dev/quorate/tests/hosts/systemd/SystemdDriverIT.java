@@ -29,6 +29,9 @@ class SystemdDriverIT extends InPlaceDriverContract {
 
     @Override
     protected void start() throws Exception {
+        // A method that has failed may have left etcd stopped.
+        etcd.hosts().concurrently(node -> node.succeed("systemctl start " + etcd.style().unit));
+        etcd.nodes().forEach(etcd::awaitHealthy);
         etcd.adopt(quorate);
     }
 
