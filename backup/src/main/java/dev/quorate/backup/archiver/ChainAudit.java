@@ -123,13 +123,13 @@ final class ChainAudit {
                 continue;
             }
             switch (digests.compare(snapshot, key)) {
-                case SAME -> {
+                case EQUAL -> {
                     matches.add(snapshot);
                     lastMatch = snapshot.revision();
                 }
                 case DIFFERENT ->
                         end(new WatchOutcome.Mismatched(snapshot.revision(), lastMatch, loaded));
-                case UNKNOWN -> {}
+                case NOT_COMPARABLE -> {}
             }
         }
         return matches;

@@ -99,7 +99,7 @@ final class ChainDigests implements AutoCloseable {
     synchronized Agreement compare(RecordedState state, DigestKey key) {
         var block = remembered.floorEntry(state.revision());
         if (block == null || state.revision() > lastRevision) {
-            return Agreement.UNKNOWN;
+            return Agreement.NOT_COMPARABLE;
         }
         return key.compare(
                 state.digest(),

@@ -2,6 +2,7 @@ package dev.quorate.backup.capture;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
@@ -39,41 +40,58 @@ public final class DataLossHeuristics {
     /// @param earlier all backups of the same lineage
     /// @param archived the last revision of the lineage archived before the snapshot started, or 0
     /// @param trusted the key that must have signed an earlier backup
-    static List<String> of(
+    static List<Suspicion> of(
             SnapshotStats taken,
             Collection<Backup> earlier,
             long archived,
             VerifyingKey trusted,
             ClusterView view) {
-        var suspicions = new ArrayList<String>();
+        var suspicions = new ArrayList<Suspicion>();
         if (taken.revision() < archived) {
             suspicions.add(
-                    "the revision dropped from %d (archived) to %d"
-                            .formatted(archived, taken.revision()));
+                    new Suspicion(
+                            Suspicion.Cause.ROLLBACK,
+                            "the revision dropped from %d (archived) to %d"
+                                    .formatted(archived, taken.revision())));
         }
         newest(earlier, trusted)
                 .ifPresent(before -> {
                     var then = SnapshotStats.of(before);
                     if (taken.revision() < then.revision()) {
                         suspicions.add(
-                                "the revision dropped from %d (backup %s) to %d"
-                                        .formatted(then.revision(), before.id(), taken.revision()));
+                                new Suspicion(
+                                        Suspicion.Cause.ROLLBACK,
+                                        "the revision dropped from %d (backup %s) to %d"
+                                                .formatted(
+                                                        then.revision(),
+                                                        before.id(),
+                                                        taken.revision())));
                     }
                     if (taken.lostHalfOf(then) && !persistent(taken, then, earlier, trusted)) {
                         suspicions.add(
-                                "the key count dropped by more than half: %d now, %d in backup %s"
-                                        .formatted(taken.keys(), then.keys(), before.id()));
+                                new Suspicion(
+                                        Suspicion.Cause.KEY_COUNT,
+                                        "the key count dropped by more than half: %d now, %d in backup %s"
+                                                .formatted(
+                                                        taken.keys(), then.keys(), before.id())));
                     }
                 });
         var corrupt = corrupt(view);
         if (corrupt.contains(MemberId.NONE)) {
-            suspicions.add("etcd raised a CORRUPT alarm without naming a member");
+            suspicions.add(
+                    new Suspicion(
+                            Suspicion.Cause.CORRUPT_ALARM,
+                            "etcd raised a CORRUPT alarm without naming a member"));
         }
         view.members().stream()
                 .map(MemberView::member)
                 .filter(member -> corrupt.contains(member.id()))
                 .forEach(member ->
-                        suspicions.add("etcd raised a CORRUPT alarm for member " + member.label()));
+                        suspicions.add(
+                                new Suspicion(
+                                        Suspicion.Cause.CORRUPT_ALARM,
+                                        "etcd raised a CORRUPT alarm for member "
+                                                + member.label())));
         return suspicions;
     }
 

@@ -11,6 +11,7 @@ import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.encryption.AgeRecipients;
@@ -635,7 +636,7 @@ public final class SnapshotBackup {
                     own.add(
                             RecordedState.ofSnapshot(
                                     context.lineage(), id, context.digestOf(checked.report())),
-                            checked.disputed(),
+                            checked.suspicions().stream().anyMatch(Suspicion::disputes),
                             Optional.of(cluster.record().incarnation()));
                     return checked;
                 };

@@ -5,6 +5,7 @@ import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
 import dev.quorate.backup.capture.SnapshotHashCheck.Compared;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
@@ -89,7 +90,7 @@ record SnapshotCheck(
                 var sinceLast =
                         prior.lastEnd().isPresent()
                                 ? prior.lastEnd().get().compare(file)
-                                : Agreement.UNKNOWN;
+                                : Agreement.NOT_COMPARABLE;
                 assignment =
                         prior.resolver()
                                 .get()
@@ -131,12 +132,8 @@ record SnapshotCheck(
                                 stays ? prior.archived() : 0,
                                 prior.trusted(),
                                 prior.view()));
-        suspicions.addAll(disputes);
-        boolean behind = stays && report.revision() < prior.lastRevision();
-        boolean disputed =
-                behind
-                        || !disputes.isEmpty()
-                        || !DataLossHeuristics.corrupt(prior.view()).isEmpty();
-        return new Checked(report, suspicions, disputed);
+        disputes.forEach(
+                text -> suspicions.add(new Suspicion(Suspicion.Cause.MEMBER_MISMATCH, text)));
+        return new Checked(report, suspicions);
     }
 }

@@ -72,7 +72,7 @@ record SnapshotEnd(
             }
             confirmed |= !entry.tombstone() && entry.main() == revision;
         }
-        return confirmed ? Agreement.SAME : Agreement.UNKNOWN;
+        return confirmed ? Agreement.EQUAL : Agreement.NOT_COMPARABLE;
     }
 
     private static long checksum(EntryCursor put) throws IOException {

@@ -60,7 +60,7 @@ public record Manifest(
         String toolVersion,
         Instant takenAt,
         Instant verifiedAt,
-        List<String> suspicions,
+        List<Suspicion> suspicions,
         Keyspace keyspace,
         Optional<FencingToken> token) {
 

@@ -41,7 +41,7 @@ public record PublishedDigest(long keyId, long value) {
     /// @param other a digest of the same revision
     public Agreement compare(PublishedDigest other) {
         if (!known() || keyId != other.keyId) {
-            return Agreement.UNKNOWN;
+            return Agreement.NOT_COMPARABLE;
         }
         return Agreement.of(value == other.value);
     }

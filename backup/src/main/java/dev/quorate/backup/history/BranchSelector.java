@@ -82,7 +82,7 @@ public record BranchSelector(
         var agreements = live.compareAll(undecided.stream().map(Branch::end).toList());
         var confirmed =
                 undecided.stream()
-                        .filter(branch -> agreements.get(branch.end()) == Agreement.SAME)
+                        .filter(branch -> agreements.get(branch.end()) == Agreement.EQUAL)
                         .max(Comparator.comparing(Branch::end, RecordedState.BY_REVISION))
                         .orElseThrow(() -> forked(undecided));
         return using(branches, confirmed, "which matches the running cluster");
@@ -95,7 +95,7 @@ public record BranchSelector(
                 ownLineage
                         .filter(stored.lineages()::closed)
                         .flatMap(own -> stored.states(own).stream().max(RecordedState.BY_REVISION));
-        if (end.isPresent() && live.compare(end.get()) == Agreement.SAME) {
+        if (end.isPresent() && live.compare(end.get()) == Agreement.EQUAL) {
             return Set.of(end.get().lineage());
         }
         return Set.of();

@@ -24,7 +24,7 @@ record LineageComparison(
     }
 
     long lastMatch() {
-        return states(Agreement.SAME).stream().mapToLong(RecordedState::revision).max().orElse(0);
+        return states(Agreement.EQUAL).stream().mapToLong(RecordedState::revision).max().orElse(0);
     }
 
     boolean contradicted() {

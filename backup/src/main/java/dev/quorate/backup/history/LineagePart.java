@@ -69,7 +69,7 @@ record LineagePart(Set<Entry> segments, Set<Manifest> snapshots, long shared) {
                         .filter(snapshot ->
                                 snapshot.revision() <= shared
                                         || included.test(snapshot)
-                                        || evidence.compare(snapshot, chain) == Agreement.SAME)
+                                        || evidence.compare(snapshot, chain) == Agreement.EQUAL)
                         .collect(Collectors.toSet());
         return new LineagePart(segments, snapshots, shared);
     }

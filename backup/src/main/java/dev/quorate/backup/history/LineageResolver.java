@@ -253,21 +253,21 @@ public final class LineageResolver {
     private void addOtherEvidence(Map<RecordedState, Agreement> results, NewSnapshot snapshot)
             throws IOException {
         for (var state : findings.contradicted()) {
-            results.replace(state, Agreement.UNKNOWN, Agreement.DIFFERENT);
+            results.replace(state, Agreement.NOT_COMPARABLE, Agreement.DIFFERENT);
         }
         // The archiver's watch was intact until just before the snapshot.
         if (!snapshot.minority()) {
             findings.position()
                     .ifPresent(position ->
-                            results.replace(position, Agreement.UNKNOWN, Agreement.SAME));
+                            results.replace(position, Agreement.NOT_COMPARABLE, Agreement.EQUAL));
         }
         var ownSnapshots = own.snapshots(ownLineage);
         if (!ownSnapshots.isEmpty()) {
-            results.replace(ownSnapshots.getLast(), Agreement.UNKNOWN, snapshot.sinceLast());
+            results.replace(ownSnapshots.getLast(), Agreement.NOT_COMPARABLE, snapshot.sinceLast());
         }
         var end = stored.log().ends(ownLineage).stream().max(Comparator.comparingLong(Entry::last));
         if (end.isPresent()
-                && results.get(RecordedState.of(end.get().segment())) == Agreement.UNKNOWN) {
+                && results.get(RecordedState.of(end.get().segment())) == Agreement.NOT_COMPARABLE) {
             results.put(
                     RecordedState.of(end.get().segment()), compareLastEvents(end.get(), snapshot));
         }
@@ -281,14 +281,14 @@ public final class LineageResolver {
                         chains.likely(segment.lineage()),
                         ScratchDirectory.at(own.state().scratch()).newFile());
         if (end.isEmpty()) {
-            return Agreement.UNKNOWN;
+            return Agreement.NOT_COMPARABLE;
         }
         if (end.get().confirmedBy(snapshot.file())) {
-            return Agreement.SAME;
+            return Agreement.EQUAL;
         }
         return end.get().contradictedBy(snapshot.file(), snapshot.report())
                 ? Agreement.DIFFERENT
-                : Agreement.UNKNOWN;
+                : Agreement.NOT_COMPARABLE;
     }
 
     /// Returns this manager's lineage, or the one that it had left for a minority that is gone.
@@ -351,7 +351,7 @@ public final class LineageResolver {
             return Optional.empty();
         }
         for (var end : stored.log().ends(home.lineage())) {
-            if (wrong.contains(end) && compareLastEvents(end, snapshot) != Agreement.SAME) {
+            if (wrong.contains(end) && compareLastEvents(end, snapshot) != Agreement.EQUAL) {
                 return Optional.empty();
             }
         }
@@ -377,9 +377,9 @@ public final class LineageResolver {
 
     private Assignment forking(LineageComparison home, NewSnapshot snapshot) {
         long shared = sharedRevision(home);
-        var continued = new ArrayList<>(home.states(Agreement.SAME));
+        var continued = new ArrayList<>(home.states(Agreement.EQUAL));
         if (home.continuesOwn()) {
-            home.states(Agreement.UNKNOWN).stream()
+            home.states(Agreement.NOT_COMPARABLE).stream()
                     .filter(ownStates(home.lineage())::contains)
                     .forEach(continued::add);
         }
@@ -414,7 +414,7 @@ public final class LineageResolver {
         var seen = ownStates(home.lineage());
         var oldest = seen.stream().flatMap(state -> state.backup().stream()).findFirst();
         long shared = home.sharedRevision();
-        for (var state : home.states(Agreement.UNKNOWN)) {
+        for (var state : home.states(Agreement.NOT_COMPARABLE)) {
             boolean recent =
                     oldest.isPresent()
                             && state.backup()

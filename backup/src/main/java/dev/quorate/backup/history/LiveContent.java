@@ -32,7 +32,7 @@ public interface LiveContent {
             throws InterruptedException;
 
     default Agreement compare(RecordedState state) throws InterruptedException {
-        return compareAll(List.of(state)).getOrDefault(state, Agreement.UNKNOWN);
+        return compareAll(List.of(state)).getOrDefault(state, Agreement.NOT_COMPARABLE);
     }
 
     /// Returns the content of a cluster, where one member sends a snapshot for each comparison.

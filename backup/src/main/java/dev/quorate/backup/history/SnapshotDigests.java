@@ -57,7 +57,7 @@ public final class SnapshotDigests {
                 if (revision > last) {
                     results.put(state, Agreement.DIFFERENT);
                 } else if (revision < first || !key.canCompare(state.digest())) {
-                    results.put(state, Agreement.UNKNOWN);
+                    results.put(state, Agreement.NOT_COMPARABLE);
                 } else if (revision == last && ownDigest.isPresent()) {
                     results.put(
                             state, key.compare(state.digest(), revision, ownDigest.getAsLong()));

@@ -76,7 +76,7 @@ public record UnrecordedForks(ChangeLog log, Scratch scratch) {
         for (var other : others) {
             if (other.first() <= end.last() && end.last() <= other.last()) {
                 var agreement = compare(end, other);
-                if (agreement == Agreement.SAME) {
+                if (agreement == Agreement.EQUAL) {
                     return false;
                 }
                 differs |= agreement == Agreement.DIFFERENT;

@@ -43,9 +43,9 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
                 .filter(entry -> spans(entry, snapshot.lineage(), snapshot.revision()))
                 .flatMap(entry -> digests(entry, snapshot.revision()).stream())
                 .map(snapshot.keyspace().digest()::compare)
-                .filter(agreement -> agreement != Agreement.UNKNOWN)
+                .filter(agreement -> agreement != Agreement.NOT_COMPARABLE)
                 .findFirst()
-                .orElse(Agreement.UNKNOWN);
+                .orElse(Agreement.NOT_COMPARABLE);
     }
 
     private List<PublishedDigest> digests(Entry entry, long revision) {
@@ -132,7 +132,7 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
             }
             var start = entry.segment().keyspace().before();
             var previous = chain.isEmpty() ? start : chain.getLast().segment().keyspace().after();
-            if (start.compare(previous) != Agreement.SAME) {
+            if (start.compare(previous) != Agreement.EQUAL) {
                 break;
             }
             chain.add(entry);
@@ -145,14 +145,14 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
         var results = new TreeMap<Long, Agreement>();
         for (var match : log.matches()) {
             if (chain.stream().anyMatch(entry -> concerns(match, entry))) {
-                results.put(match.revision(), Agreement.SAME);
+                results.put(match.revision(), Agreement.EQUAL);
             }
         }
         for (var snapshot : snapshots) {
             switch (compare(snapshot, chain)) {
-                case SAME -> results.putIfAbsent(snapshot.revision(), Agreement.SAME);
+                case EQUAL -> results.putIfAbsent(snapshot.revision(), Agreement.EQUAL);
                 case DIFFERENT -> results.put(snapshot.revision(), Agreement.DIFFERENT);
-                case UNKNOWN -> {}
+                case NOT_COMPARABLE -> {}
             }
         }
         return results;
@@ -164,7 +164,7 @@ public record ArchiveEvidence(List<Manifest> snapshots, LogCatalog log) {
     /// @param chain at least one segment, sorted by revision
     public long lastMatchBefore(long revision, List<Entry> chain) {
         for (var comparison : comparisons(chain).headMap(revision, false).reversed().entrySet()) {
-            if (comparison.getValue() == Agreement.SAME) {
+            if (comparison.getValue() == Agreement.EQUAL) {
                 return comparison.getKey();
             }
         }

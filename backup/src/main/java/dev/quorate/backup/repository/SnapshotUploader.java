@@ -9,6 +9,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Manifest.Auth;
 import dev.quorate.backup.catalog.Manifest.Source;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DigestKey;
@@ -91,11 +92,8 @@ public final class SnapshotUploader {
     /// The result of a successful check.
     ///
     /// @param report the verification report of the file, including its trailer
-    /// @param disputed see [Manifest.Keyspace]
-    public record Checked(SnapshotReport report, List<String> suspicions, boolean disputed) {
-        public Checked(SnapshotReport report, List<String> suspicions) {
-            this(report, suspicions, false);
-        }
+
+    public record Checked(SnapshotReport report, List<Suspicion> suspicions) {
 
         public Checked {
             suspicions = List.copyOf(suspicions);
@@ -206,7 +204,10 @@ public final class SnapshotUploader {
                 draft.takenAt(),
                 now,
                 checked.suspicions(),
-                new Manifest.Keyspace(digest, checked.disputed(), WriterId.ofThisProcess()),
+                new Manifest.Keyspace(
+                        digest,
+                        checked.suspicions().stream().anyMatch(Suspicion::disputes),
+                        WriterId.ofThisProcess()),
                 token);
     }
 

@@ -98,11 +98,12 @@ record Thinning(Map<RetentionCandidate, Backup> backups, List<Run> runs, Archive
     /// overwritten, so a later match is not enough.
     private boolean matched(Manifest base, Manifest snapshot) {
         if (base.revision() == snapshot.revision()) {
-            return base.keyspace().digest().compare(snapshot.keyspace().digest()) == Agreement.SAME;
+            return base.keyspace().digest().compare(snapshot.keyspace().digest())
+                    == Agreement.EQUAL;
         }
         var between = segments(base, snapshot, runs).orElseThrow();
-        return evidence.compare(base, between) == Agreement.SAME
-                && evidence.compare(snapshot, between) == Agreement.SAME
+        return evidence.compare(base, between) == Agreement.EQUAL
+                && evidence.compare(snapshot, between) == Agreement.EQUAL
                 && evidence.confirmedRevision(base, new Run(between)) >= snapshot.revision();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
@@ -50,7 +51,7 @@ public class DataLossHeuristicsTest {
         return backup;
     }
 
-    public static Manifest manifest(SnapshotStats figures, List<String> suspicions) {
+    public static Manifest manifest(SnapshotStats figures, List<Suspicion> suspicions) {
         var digest = new ContentDigest("0".repeat(64), 100);
         return new Manifest(
                 "dev",
@@ -112,17 +113,21 @@ public class DataLossHeuristicsTest {
         take(Duration.ZERO, 400, 100, 400);
 
         assertThat(take(Duration.ofHours(1), 600, 100, 1_000).manifest().suspicions())
+                .map(Suspicion::message)
                 .containsExactly("the revision dropped from 1000 (archived) to 600");
         assertThat(take(Duration.ofHours(2), 1_000, 100, 1_000).manifest().suspect()).isFalse();
     }
 
     private static List<String> alarmed(String alarm) {
         return DataLossHeuristics.of(
-                new SnapshotStats(START, 1_000, 100),
-                List.of(),
-                0,
-                KEY.verifyingKey(),
-                HealthyClusterView.withErrors(alarm));
+                        new SnapshotStats(START, 1_000, 100),
+                        List.of(),
+                        0,
+                        KEY.verifyingKey(),
+                        HealthyClusterView.withErrors(alarm))
+                .stream()
+                .map(Suspicion::message)
+                .toList();
     }
 
     /// etcd 3.5 raises the alarm without a member ID.

@@ -46,7 +46,7 @@ class SignedDocumentsTest {
                 "kind":"snapshot","lineage":"cdf818194e3a8c32-00ff",
                 "raw":{"bytes":20512,"sha256":"SHA256"},"revision":47,
                 "source":{"barrierRevision":46,"member":"0e9e05c52164694d","name":"prod-2"},
-                "storageVersion":"","stored":{"bytes":700,"sha256":"SHA256"},"suspicions":["weniger Schlüssel"],
+                "storageVersion":"","stored":{"bytes":700,"sha256":"SHA256"},"suspicions":[{"cause":"KEY_COUNT","message":"weniger Schlüssel"}],
                 "takenAt":"2026-01-02T12:00:00.250Z","toolVersion":"0.1.0",
                 "verifiedAt":"2026-01-02T12:01:00.123456789Z"}
                 """),

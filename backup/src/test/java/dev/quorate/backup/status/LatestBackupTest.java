@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.capture.DataLossHeuristicsTest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -18,8 +19,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Tests the local record of the last backup and of the last backup that is not suspect.
 class LatestBackupTest {
@@ -44,7 +45,11 @@ class LatestBackupTest {
         var figures = new SnapshotStats(START.plusSeconds(revision), revision, 100);
         LatestBackup.write(
                 stateRoot,
-                DataLossHeuristicsTest.manifest(figures, List.of(suspicions)),
+                DataLossHeuristicsTest.manifest(
+                        figures,
+                        Stream.of(suspicions)
+                                .map(text -> new Suspicion(Suspicion.Cause.ROLLBACK, text))
+                                .toList()),
                 Optional.empty(),
                 Duration.ofSeconds(1),
                 store,

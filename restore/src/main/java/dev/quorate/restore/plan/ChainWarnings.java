@@ -21,7 +21,7 @@ final class ChainWarnings {
                     "The backup is verified only at level %s. Its structure is checked after the download."
                             .formatted(base.level().text()));
         }
-        base.manifest().suspicions().forEach(warnings::add);
+        base.manifest().suspicions().forEach(suspicion -> warnings.add(suspicion.message()));
         if (chain.truncates()) {
             warnings.add(
                     "No earlier backup reaches revision %d, so a later backup (revision %d) is truncated to it."

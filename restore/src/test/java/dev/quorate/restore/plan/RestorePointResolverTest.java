@@ -9,6 +9,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.LineageId;
@@ -62,7 +63,9 @@ class RestorePointResolverTest {
                 "test",
                 taken,
                 taken,
-                suspicions,
+                suspicions.stream()
+                        .map(text -> new Suspicion(Suspicion.Cause.ROLLBACK, text))
+                        .toList(),
                 new Manifest.Keyspace(
                         PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
                 Optional.empty());

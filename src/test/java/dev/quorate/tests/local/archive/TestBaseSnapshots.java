@@ -84,7 +84,7 @@ record TestBaseSnapshots(ArchiverContext context, OwnHistory own) implements Bas
             var assignment =
                     resolver.assign(
                             new LineageResolver.NewSnapshot(
-                                    snapshot, report, takenAt, false, Agreement.UNKNOWN));
+                                    snapshot, report, takenAt, false, Agreement.NOT_COMPARABLE));
             var digest =
                     DigestKey.publish(
                             report.revision(),

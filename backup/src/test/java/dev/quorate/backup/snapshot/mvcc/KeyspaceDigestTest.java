@@ -102,9 +102,9 @@ class KeyspaceDigestTest {
         var published = DigestKey.publish(5, OptionalLong.of(42), true, signer);
 
         assertThat(published.value()).isNotEqualTo(42);
-        assertThat(new DigestKey(signer).compare(published, 5, 42)).isEqualTo(Agreement.SAME);
+        assertThat(new DigestKey(signer).compare(published, 5, 42)).isEqualTo(Agreement.EQUAL);
         assertThat(new DigestKey(signer).compare(published, 5, 43)).isEqualTo(Agreement.DIFFERENT);
         assertThat(new DigestKey(SigningKey.create()).compare(published, 5, 42))
-                .isEqualTo(Agreement.UNKNOWN);
+                .isEqualTo(Agreement.NOT_COMPARABLE);
     }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.RecordBinding;
 import dev.quorate.backup.format.SignatureStatus;
 
@@ -113,7 +114,7 @@ public record BackupInfo(
                                                 .isPresent()
                                 ? Optional.of(key.fingerprint())
                                 : Optional.empty()),
-                manifest.suspicions(),
+                manifest.suspicions().stream().map(Suspicion::message).toList(),
                 backup);
     }
 

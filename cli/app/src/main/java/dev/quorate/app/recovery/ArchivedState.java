@@ -92,7 +92,7 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
     /// Compares the end of the last segment, which a busy cluster may have written after the
     /// revision.
     private boolean matchesCluster(RestoreChain chain) throws InterruptedException {
-        return LiveContent.of(cluster).compare(chain.lastState()) == Agreement.SAME;
+        return LiveContent.of(cluster).compare(chain.lastState()) == Agreement.EQUAL;
     }
 
     private boolean streaming(LineageId lineage) throws IOException {

@@ -170,7 +170,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
             return Agreement.DIFFERENT;
         }
         if (!point.lost().live() || point.lost().last() > point.revision()) {
-            return Agreement.UNKNOWN;
+            return Agreement.NOT_COMPARABLE;
         }
         if (live.orElseThrow().revision() < point.revision()) {
             return Agreement.DIFFERENT;
@@ -182,7 +182,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     private boolean isOtherBranch() throws IOException, InterruptedException {
         var end = catalog.newest().orElseThrow().lastState();
         var agreement = scope.liveContent().compare(end);
-        if (agreement == Agreement.UNKNOWN) {
+        if (agreement == Agreement.NOT_COMPARABLE) {
             return scope.ownLineage().filter(own -> !own.equals(end.lineage())).isPresent();
         }
         return agreement == Agreement.DIFFERENT;

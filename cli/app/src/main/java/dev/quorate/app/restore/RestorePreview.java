@@ -213,8 +213,10 @@ public sealed interface RestorePreview {
             var lost = point.lost();
             var last = Optional.of(lost.last()).filter(revision -> revision > point.revision());
             boolean confirmed =
-                    cluster == Agreement.SAME
-                            || (cluster == Agreement.UNKNOWN && last.isPresent() && lost.live());
+                    cluster == Agreement.EQUAL
+                            || (cluster == Agreement.NOT_COMPARABLE
+                                    && last.isPresent()
+                                    && lost.live());
             return new Lost(
                     last.map(_ -> point.revision() + 1),
                     last,

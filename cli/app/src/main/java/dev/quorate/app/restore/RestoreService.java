@@ -128,7 +128,7 @@ public record RestoreService(
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                Agreement.UNKNOWN);
+                Agreement.NOT_COMPARABLE);
     }
 
     /// Returns a name for the replacement of the source: its own if it was destroyed, or else an
@@ -286,7 +286,7 @@ public record RestoreService(
         boolean large = snapshot.raw().bytes() > COMPARED_BYTES_MAX;
         var running =
                 replacesNothing && large && !sources.forked()
-                        ? Agreement.UNKNOWN
+                        ? Agreement.NOT_COMPARABLE
                         : sources.compareWithCluster(plan.point());
         return describe(request, sources, plan, spec, contents, skipped, running)
                 .plannedIn(commandTime.elapsed());

@@ -1,0 +1,37 @@
+package dev.quorate.backup.catalog;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+
+/// A sign that a snapshot comes from a cluster that has lost data. It is part of the [Manifest].
+///
+/// @param message the finding for the operator; no behavior depends on its wording
+public record Suspicion(Cause cause, String message) {
+    /// The names are part of the repository format.
+    public enum Cause {
+        /// More than half of the keys are gone. The snapshot may still continue the history.
+        KEY_COUNT,
+        /// The snapshot ends before the backups of its lineage, or differs from them.
+        ROLLBACK,
+        /// etcd has raised a CORRUPT alarm.
+        CORRUPT_ALARM,
+        /// A member's HashKV does not match the snapshot.
+        MEMBER_MISMATCH,
+        /// The manifest has only a message.
+        UNKNOWN
+    }
+
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    static Suspicion withoutCause(String message) {
+        return new Suspicion(Cause.UNKNOWN, message);
+    }
+
+    /// Returns whether the snapshot neither confirms nor refutes the other backups.
+    public boolean disputes() {
+        return cause != Cause.KEY_COUNT;
+    }
+
+    @Override
+    public String toString() {
+        return message;
+    }
+}
