@@ -25,6 +25,12 @@ spec:
         - |
           quorate cluster adopt -f /etc/quorate/spec/cluster.yaml --signing-key /etc/quorate/signing-key/key.pem >/tmp/log 2>&1 ||
             { cat /tmp/log; exit 2; }
+          {{- if dig "backup" "archive" "enabled" true .Values.cluster.spec }}
           exec quorate backup now -c {{ include "quorate.cluster" . }}
+          {{- else }}
+          # Only an archiver could confirm a snapshot of this second writer, so the snapshot stays in this pod.
+          quorate backup list -c {{ include "quorate.cluster" . }} >/dev/null
+          exec quorate backup now -c {{ include "quorate.cluster" . }} --store file:///var/lib/quorate/test
+          {{- end }}
       env: {{ toJson .Values.extraEnv }}
       {{- include "quorate.container" . | nindent 6 }}

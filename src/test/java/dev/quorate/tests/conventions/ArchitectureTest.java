@@ -146,6 +146,10 @@ class ArchitectureTest {
                     Released.<init>: SettingsGate
                     (StoreClaims.publish|Escrow.update): BackupRepository
                     BackupRepository.claim: SnapshotBackup
+                    # One function decides what continues a history, and one ledger records it.
+                    (Continues|Unconfirmed|Forked|Minority|ArchiveWrong).<init>: ContinuityRules
+                    (CurrentLineage|HistoryFindings).<init>: CurrentLineage HistoryFindings LineageChange
+                    (BackupRepository.(openLineage|recordChoice)|Lineages.successor|Gap.ofMismatch|ArchiveMatch.<init>): HistoryLedger
                     SettingsGate.storeFile: ClusterRegistry
                     SettingsGate.revert: RolloutRun
                     # A confirmation comes from a prompt or from the daemon's file. The demo has no backups yet.

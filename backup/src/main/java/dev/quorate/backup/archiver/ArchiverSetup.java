@@ -6,7 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.WriterId;
-import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader.Gate;
@@ -44,8 +44,8 @@ public record ArchiverSetup(
         Clock clock,
         WriterId writer) {
 
-    OwnHistory own() {
-        return new OwnHistory(state, storeIdentity);
+    HistoryLedger ledger() {
+        return new HistoryLedger(state, storeIdentity);
     }
 
     /// @throws OperatorException if the members belong to a different cluster than the archive

@@ -12,7 +12,7 @@ import java.time.Instant;
 @FunctionalInterface
 public interface BaseSnapshots {
     /// Takes a snapshot in the lineage that its content continues; see
-    /// [dev.quorate.backup.history.LineageResolver].
+    /// [dev.quorate.backup.history.ContinuityRules].
     ///
     /// @param reason a short explanation for the operator
     Base take(String reason, ArchiverFindings findings) throws IOException, InterruptedException;

@@ -1,12 +1,15 @@
 package dev.quorate.backup.archiver;
 
 import dev.quorate.Deadline;
-import dev.quorate.backup.catalog.ArchiveMatch;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.Continuity;
+import dev.quorate.backup.history.ContinuityRules;
+import dev.quorate.backup.history.HistoryEvidence;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.manager.etcd.EtcdException;
@@ -15,7 +18,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -70,7 +75,7 @@ final class ChainAudit {
     /// Does what is due. Call it about once a second while the watch is open.
     void poll() throws EtcdException, IOException, InterruptedException {
         compareOwnSnapshots();
-        var ownLineage = setup.own().lastLineage();
+        var ownLineage = setup.ledger().lastLineage();
         if (!ownLineage.equals(lastOwnLineage)) {
             lastOwnLineage = ownLineage;
             lastListing = OptionalLong.empty();
@@ -85,14 +90,10 @@ final class ChainAudit {
 
     /// Records which of this manager's snapshots match the changes that were received so far.
     void compareOwnSnapshots() throws IOException, InterruptedException {
-        var snapshots = setup.own().snapshots(lineage);
+        var snapshots = setup.ledger().snapshots(lineage);
         for (var match : newMatches(snapshots)) {
             setup.gate().pass();
-            setup.log()
-                    .record(
-                            new ArchiveMatch(
-                                    lineage, match.revision(), setup.writer().id(), match.digest()),
-                            setup.key());
+            HistoryLedger.recordMatch(match, setup.writer(), setup.log(), setup.key());
             recorded(match);
         }
         if (!snapshots.isEmpty()) {
@@ -106,7 +107,7 @@ final class ChainAudit {
         boolean done =
                 loaded == 0 || newest.revision() <= loaded || comparedSnapshots.contains(newest);
         if (done && !announced.equals(newest.backup())) {
-            setup.own().markCompared(newest.backup().orElseThrow());
+            setup.ledger().markCompared(newest.backup().orElseThrow());
             announced = newest.backup();
         }
     }
@@ -122,14 +123,13 @@ final class ChainAudit {
                     || outcome.isPresent()) {
                 continue;
             }
-            switch (digests.compare(snapshot, key)) {
-                case EQUAL -> {
-                    matches.add(snapshot);
-                    lastMatch = snapshot.revision();
-                }
-                case DIFFERENT ->
-                        end(new WatchOutcome.Mismatched(snapshot.revision(), lastMatch, loaded));
-                case NOT_COMPARABLE -> {}
+            var evidence = HistoryEvidence.ofOwnSnapshot(snapshot, digests.compare(snapshot, key));
+            Continuity continuity = ContinuityRules.decide(evidence).continuity();
+            if (continuity instanceof Continuity.Continues) {
+                matches.add(snapshot);
+                lastMatch = snapshot.revision();
+            } else if (continuity instanceof Continuity.ArchiveWrong wrong) {
+                end(new WatchOutcome.Mismatched(wrong, lastMatch, loaded));
             }
         }
         return matches;
@@ -152,10 +152,10 @@ final class ChainAudit {
         var listedAt = setup.clock().instant();
         var stored =
                 StoredHistory.read(setup.repository(), setup.log(), setup.key().verifyingKey());
-        HistoryFindings.update(setup.own(), stored, listedAt, setup.clock());
+        setup.ledger().updateFindings(stored, listedAt, setup.clock());
         followsMinority = stored.lineages().minority(lineage);
         var states = new ArrayList<>(stored.states(lineage));
-        states.removeAll(setup.own().snapshots(lineage));
+        states.removeAll(setup.ledger().snapshots(lineage));
         states.removeAll(reported);
 
         // Any writer of this cluster has received its revisions before this read.
@@ -165,17 +165,15 @@ final class ChainAudit {
             return;
         }
         lastListing = listing;
-        if (!setup.own()
+        if (!setup.ledger()
                 .lineage(stored.lineages(), setup.lineage(), setup.incarnation())
                 .equals(lineage)) {
             end(new WatchOutcome.Superseded());
-        } else if (stored.lineages().closed(lineage)) {
-            end(new WatchOutcome.Contested("another manager has recorded a rollback", List.of()));
         }
-        contest(
-                states.stream()
-                        .filter(state -> state.revision() > current || differs(state))
-                        .toList());
+        var results = compare(states);
+        results.replaceAll(
+                (state, result) -> state.revision() > current ? Agreement.DIFFERENT : result);
+        endIfForked(HistoryEvidence.ofOtherWriters(lineage, stored.lineages(), received, results));
         ahead.clear();
         states.stream().filter(state -> state.revision() > received).forEach(ahead::add);
     }
@@ -198,22 +196,34 @@ final class ChainAudit {
 
     private void compareOtherWriters() {
         long received = progress.receivedRevision();
-        contest(ahead.stream().filter(this::differs).toList());
+        endIfForked(
+                HistoryEvidence.ofOtherWriters(lineage, Lineages.NONE, received, compare(ahead)));
         ahead.removeIf(state -> state.revision() <= received);
     }
 
-    private boolean differs(RecordedState state) {
-        return digests.loadedRevision() > 0 && digests.compare(state, key) == Agreement.DIFFERENT;
+    private Map<RecordedState, Agreement> compare(List<RecordedState> states) {
+        var results = new LinkedHashMap<RecordedState, Agreement>();
+        for (RecordedState state : states) {
+            results.put(
+                    state,
+                    digests.loadedRevision() > 0
+                            ? digests.compare(state, key)
+                            : Agreement.NOT_COMPARABLE);
+        }
+        return results;
     }
 
-    private void contest(List<RecordedState> differing) {
-        if (!differing.isEmpty()) {
-            end(
-                    new WatchOutcome.Contested(
-                            "the backup store has other data for revision "
-                                    + differing.getFirst().revision(),
-                            differing));
+    /// Ends the chain, so that a snapshot opens the new lineage.
+    private void endIfForked(HistoryEvidence evidence) {
+        if (!ContinuityRules.decide(evidence).continuity().opensLineage()) {
+            return;
         }
+        List<RecordedState> differing = evidence.differing();
+        String how = "another manager has recorded a rollback";
+        if (!differing.isEmpty()) {
+            how = "the backup store has other data for revision " + differing.getFirst().revision();
+        }
+        end(new WatchOutcome.Contested(how, differing));
     }
 
     private synchronized void end(WatchOutcome reason) {

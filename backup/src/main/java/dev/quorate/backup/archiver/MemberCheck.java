@@ -6,6 +6,8 @@ import dev.quorate.Stopwatch;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.history.ContinuityRules;
+import dev.quorate.backup.history.HistoryEvidence;
 import dev.quorate.backup.history.MemberSnapshot;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.history.SnapshotDigests;
@@ -19,7 +21,6 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +100,7 @@ final class MemberCheck {
                         setup.etcd(), member, ScratchDirectory.at(setup.state().scratch()))) {
             downloadFailures = 0;
             return digests.loaded()
-                    ? differing(snapshot.file(), List.of(position()))
+                    ? differing(compare(snapshot.file(), List.of(position())))
                     : load(snapshot.file());
         } catch (EtcdException unanswered) {
             if (++downloadFailures < DOWNLOAD_FAILURES_MAX) {
@@ -123,12 +124,11 @@ final class MemberCheck {
         if (file.state().compactRevision() > position.revision()) {
             throw new IOException("revision %d was compacted".formatted(position.revision()));
         }
-        var differing = new ArrayList<>(differing(file, start.later()));
+        var results = new HashMap<>(compare(file, start.later()));
         try {
             digests.load(file, position.revision());
-            if (digests.compare(position, new DigestKey(setup.key())) == Agreement.DIFFERENT) {
-                differing.addFirst(position);
-            }
+            results.put(position, digests.compare(position, new DigestKey(setup.key())));
+            List<RecordedState> differing = differing(results);
             if (differing.isEmpty()) {
                 active.startDigests(digests.current().orElseThrow());
                 digests.accept();
@@ -141,12 +141,19 @@ final class MemberCheck {
         }
     }
 
-    private List<RecordedState> differing(SnapshotFile file, List<RecordedState> states)
+    private Map<RecordedState, Agreement> compare(SnapshotFile file, List<RecordedState> states)
             throws IOException {
-        var results =
-                SnapshotDigests.compare(
-                        file, OptionalLong.empty(), states, new DigestKey(setup.key()));
-        return states.stream().filter(state -> results.get(state) == Agreement.DIFFERENT).toList();
+        return SnapshotDigests.compare(
+                file, OptionalLong.empty(), states, new DigestKey(setup.key()));
+    }
+
+    /// Returns nothing if the member may extend the chain.
+    private List<RecordedState> differing(Map<RecordedState, Agreement> results) {
+        var evidence = HistoryEvidence.ofMember(start.position().lineage(), results);
+        if (ContinuityRules.decide(evidence).continuity().opensLineage()) {
+            return evidence.differing();
+        }
+        return List.of();
     }
 
     private List<RecordedState> skip(Endpoint member, String cause) {

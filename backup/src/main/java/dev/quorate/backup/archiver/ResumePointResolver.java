@@ -14,13 +14,15 @@ import dev.quorate.backup.archiver.WatchOutcome.Stopped;
 import dev.quorate.backup.archiver.WatchOutcome.TooFarBehind;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.history.ArchiverFindings;
-import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.RecordedState;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.LogCatalog;
@@ -63,6 +65,9 @@ final class ResumePointResolver {
     /// The revision of the last base snapshot that this archiver took, or 0.
     private long lastBaseRevision;
 
+    /// Whether this archiver knows which branch it continues.
+    private boolean branchDecided;
+
     ResumePointResolver(ArchiverSetup setup, Spool spool, ArchiverProgress progress) {
         this.setup = setup;
         this.spool = spool;
@@ -74,7 +79,24 @@ final class ResumePointResolver {
     /// Returns the resume point for a newly started archiver.
     ChainStart resume() throws IOException, InterruptedException {
         setup.repository().requireOwner(setup.uid(), setup.key().verifyingKey());
-        var lineage = lineage();
+        Lineages lineages = setup.repository().lineages(setup.key().verifyingKey());
+        var lineage = setup.ledger().lineage(lineages, setup.lineage(), setup.incarnation());
+        if (!branchDecided && forkUndecided(lineages, lineage)) {
+            // The newest chain of the lineage may be that of another writer.
+            var _ = takeBase("a fork is undecided");
+            lineage = lineage();
+        }
+        branchDecided = true;
+        return resume(lineage);
+    }
+
+    private boolean forkUndecided(Lineages lineages, LineageId lineage) throws IOException {
+        return lineages.manifests().stream()
+                        .anyMatch(manifest -> manifest.predecessor().isPresent())
+                && !Branches.of(history()).undecidedWith(lineage).isEmpty();
+    }
+
+    private ChainStart resume(LineageId lineage) throws IOException, InterruptedException {
         var failIfUnreadable = !omitUnreadable.expired();
         var newest = setup.log().newest(lineage, failIfUnreadable);
         var pending = pendingSnapshot(lineage);
@@ -116,7 +138,7 @@ final class ResumePointResolver {
         var later =
                 Stream.concat(
                                 backups.stream().map(Backup::manifest).map(RecordedState::of),
-                                setup.own().snapshots(lineage).stream())
+                                setup.ledger().snapshots(lineage).stream())
                         .filter(snapshot -> snapshot.revision() >= last.last())
                         .distinct()
                         .toList();
@@ -131,7 +153,7 @@ final class ResumePointResolver {
     }
 
     private LineageId lineage() throws IOException {
-        return setup.own()
+        return setup.ledger()
                 .lineage(
                         setup.repository().lineages(setup.key().verifyingKey()),
                         setup.lineage(),
@@ -191,18 +213,19 @@ final class ResumePointResolver {
                 mismatch.lastMatch() > 0
                         ? mismatch.lastMatch()
                         : storedMatch(lineage, mismatch.firstDigest());
-        long first = Math.min(lastMatch + 1, mismatch.revision());
-        var gap =
-                Gap.ofMismatch(
-                        lineage,
-                        first,
+        setup.gate().passExclusive();
+        Gap gap =
+                HistoryLedger.recordMismatch(
+                        mismatch.found(),
+                        lastMatch,
                         progress.receivedRevision(),
-                        mismatch.revision(),
-                        setup.clock().instant());
-        record(gap);
+                        setup.clock().instant(),
+                        setup.log(),
+                        setup.key());
+        spool.signer().require(setup.key().verifyingKey());
         progress.gap(gap);
         var listedAt = setup.clock().instant();
-        HistoryFindings.update(setup.own(), history(), listedAt, setup.clock());
+        setup.ledger().updateFindings(history(), listedAt, setup.clock());
     }
 
     /// Returns the last revision, up to a segment boundary, at which a snapshot matched the

@@ -1,5 +1,6 @@
 package dev.quorate.backup.archiver;
 
+import dev.quorate.backup.history.Continuity;
 import dev.quorate.backup.history.RecordedState;
 
 import java.util.List;
@@ -78,10 +79,12 @@ sealed interface WatchOutcome {
     ///
     /// @param lastMatch the last revision at which a snapshot matched during this run, or 0
     /// @param firstDigest the revision at which this run compared the chain with a member
-    record Mismatched(long revision, long lastMatch, long firstDigest) implements WatchOutcome {
+    record Mismatched(Continuity.ArchiveWrong found, long lastMatch, long firstDigest)
+            implements WatchOutcome {
         @Override
         public String toString() {
-            return "the archive differs from a snapshot at revision " + revision;
+            return "the archive differs from a snapshot at revision "
+                    + found.differing().getFirst().revision();
         }
     }
 

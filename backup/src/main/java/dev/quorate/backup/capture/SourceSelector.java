@@ -6,12 +6,14 @@ import dev.quorate.Subcommand;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Selects the member to take a snapshot from. Streaming costs disk reads and bandwidth, so the
 /// leader comes last. Learners are excluded because they do not serve linearizable reads.
@@ -29,7 +31,7 @@ public final class SourceSelector {
         }
         var leader = view.leader().map(seen -> seen.member().id());
         var order = new ArrayList<>(healthy);
-        var corrupt = DataLossHeuristics.corrupt(view);
+        var corrupt = corrupt(view);
         order.sort(
                 Comparator.comparing((MemberView seen) -> corrupt.contains(seen.member().id()))
                         .thenComparing(seen -> leader.equals(Optional.of(seen.member().id())))
@@ -49,7 +51,7 @@ public final class SourceSelector {
                 && watched.equals(Optional.of(order.getFirst().endpoint().toString()))) {
             var next = order.get(1);
             if (!view.leader().equals(Optional.of(next))
-                    && !DataLossHeuristics.corrupt(view).contains(next.member().id())) {
+                    && !corrupt(view).contains(next.member().id())) {
                 Collections.swap(order, 0, 1);
             }
         }
@@ -73,5 +75,11 @@ public final class SourceSelector {
                         view.hosts().isEmpty()
                                 ? Subcommand.CLUSTER_STATUS.on(cluster)
                                 : Subcommand.CLUSTER_APPLY.on(cluster));
+    }
+
+    /// Returns the members with a CORRUPT alarm. Includes [MemberId#NONE] if etcd could not
+    /// identify the member.
+    static Set<MemberId> corrupt(ClusterView view) {
+        return view.alarms().getOrDefault("CORRUPT", Set.of());
     }
 }

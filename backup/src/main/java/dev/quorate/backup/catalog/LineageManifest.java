@@ -39,10 +39,20 @@ public record LineageManifest(
 
     /// Says which objects of the parent, after the fork revision, belong to this lineage's history.
     ///
-    /// @param minority whether the lineage holds the unrelated data of a minority of the members
     /// @param segments the last segments that belong to it, and with them all that lead there
-    public record Fork(boolean minority, List<SegmentEnd> segments, List<BackupId> backups) {
-        public static final Fork MINORITY = new Fork(true, List.of(), List.of());
+    public record Fork(Kind kind, List<SegmentEnd> segments, List<BackupId> backups) {
+        public static final Fork MINORITY = new Fork(Kind.MINORITY, List.of(), List.of());
+        public static final Fork UNCONFIRMED = new Fork(Kind.UNCONFIRMED, List.of(), List.of());
+
+        /// The names are part of the repository format.
+        public enum Kind {
+            /// Another writer has stored different data in the parent.
+            DIVERGED,
+            /// The lineage holds the unrelated data of a minority of the members.
+            MINORITY,
+            /// It is unknown which writer's backups the lineage continues, so it has no past.
+            UNCONFIRMED
+        }
 
         public Fork {
             segments = List.copyOf(segments);
@@ -60,6 +70,11 @@ public record LineageManifest(
         }
         return origin.map(LineageOrigin::lineage)
                 .filter(parent -> !first() && parent.clusterId().equals(lineage.clusterId()));
+    }
+
+    /// Returns whether the lineage began with a fork of this kind.
+    public boolean forkedAs(Fork.Kind kind) {
+        return fork.isPresent() && fork.get().kind() == kind;
     }
 
     /// Returns whether a creation, an adoption or a restore began this lineage.

@@ -20,6 +20,8 @@ import java.util.UUID;
 /// its ID but its history is rolled back, it continues in a new lineage, which closes the parent. A
 /// fork starts a lineage too, but leaves the parent open.
 public final class Lineages {
+    public static final Lineages NONE = of(List.of(), List.of());
+
     private static final int RANDOM_LENGTH = 8;
 
     private final List<LineageManifest> manifests;
@@ -36,6 +38,12 @@ public final class Lineages {
         this.choices = choices;
         this.untrusted = untrusted;
         this.unread = unread;
+    }
+
+    /// @param choices by sequence
+    public static Lineages of(List<LineageManifest> manifests, List<BranchChoice> choices) {
+        return new Lineages(
+                List.copyOf(manifests), List.copyOf(choices), List.of(), UnreadObjects.NONE);
     }
 
     /// @param trusted the key that must have signed a lineage manifest
@@ -131,12 +139,20 @@ public final class Lineages {
 
     /// Returns whether the lineage holds the data of a minority, and no operator has chosen it.
     public boolean minority(LineageId lineage) {
-        boolean chosen = lastChoice(lineage).isPresent() && !abandoned(lineage);
-        return !chosen
-                && manifest(lineage)
-                        .flatMap(LineageManifest::fork)
-                        .filter(LineageManifest.Fork::minority)
-                        .isPresent();
+        return !chosen(lineage) && forkedAs(lineage, LineageManifest.Fork.Kind.MINORITY);
+    }
+
+    /// Returns whether the lineage has no known past, and no operator has chosen it.
+    public boolean unconfirmed(LineageId lineage) {
+        return !chosen(lineage) && forkedAs(lineage, LineageManifest.Fork.Kind.UNCONFIRMED);
+    }
+
+    private boolean chosen(LineageId lineage) {
+        return lastChoice(lineage).isPresent() && !abandoned(lineage);
+    }
+
+    private boolean forkedAs(LineageId lineage, LineageManifest.Fork.Kind kind) {
+        return manifest(lineage).filter(manifest -> manifest.forkedAs(kind)).isPresent();
     }
 
     /// Returns whether an operator has chosen another branch. A rollback does not change that.
@@ -169,12 +185,15 @@ public final class Lineages {
     /// Returns the lineage that has taken the place of another, through rollbacks and the
     /// operator's choices. It has the same cluster ID.
     public LineageId current(LineageId first) {
-        var last = afterRollbacks(first);
-        return chosenInstead(last)
-                .filter(chosen -> chosen.clusterId().equals(first.clusterId()))
-                .filter(chosen -> related(chosen, first))
-                .map(this::afterRollbacks)
-                .orElse(last);
+        // If both sides have left the first lineage, no choice names it.
+        LineageId last =
+                choices.reversed().stream()
+                        .map(BranchChoice::chosen)
+                        .filter(chosen -> chosen.clusterId().equals(first.clusterId()))
+                        .filter(chosen -> related(chosen, first))
+                        .findFirst()
+                        .orElse(first);
+        return afterRollbacks(last);
     }
 
     /// Follows the rollbacks from a lineage. Of several managers that record one, the first

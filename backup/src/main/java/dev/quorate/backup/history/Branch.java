@@ -11,6 +11,7 @@ import java.util.Locale;
 ///
 /// @param id the argument of `--branch`: the lineage, or the ID of the writer while no daemon has
 ///   recorded the fork
+/// @param unconfirmed whether its writer could not tell which other branch it continues
 /// @param end the newest recorded state
 /// @param writer the process that recorded it
 /// @param until when it was recorded
@@ -18,6 +19,7 @@ public record Branch(
         String id,
         LineageId lineage,
         Standing standing,
+        boolean unconfirmed,
         RecordedState end,
         WriterId writer,
         Instant until) {

@@ -77,13 +77,9 @@ public record BranchSelector(
                             "The backups before lineage %s have forked, and are read only with --branch."
                                     .formatted(replacement.lineage())));
         }
-        // An idle clone is a state that the cluster has passed through too, so the newest state
-        // decides.
         var agreements = live.compareAll(undecided.stream().map(Branch::end).toList());
         var confirmed =
-                undecided.stream()
-                        .filter(branch -> agreements.get(branch.end()) == Agreement.EQUAL)
-                        .max(Comparator.comparing(Branch::end, RecordedState.BY_REVISION))
+                ContinuityRules.confirmedBranch(undecided, agreements)
                         .orElseThrow(() -> forked(undecided));
         return using(branches, confirmed, "which matches the running cluster");
     }
@@ -107,15 +103,17 @@ public record BranchSelector(
                 Optional.of("Using branch %s of the backups, %s.".formatted(branch.id(), reason)));
     }
 
-    /// Names a branch that the operator may have expected: this manager's, or a minority with the
-    /// newest backups.
+    /// Names a branch that the operator may have expected: this manager's, or one with the newest
+    /// backups that may be the real cluster's.
     private Optional<String> unusedBranch(Branches branches) {
         var newest = branches.all().stream().max(Comparator.comparing(Branch::until)).orElseThrow();
         for (var branch : branches.all()) {
             boolean own = ownLineage.equals(Optional.of(branch.lineage()));
-            boolean newerMinority =
-                    branch.equals(newest) && branch.standing() == Branch.Standing.MINORITY;
-            if (branch.standing() != Branch.Standing.ELIGIBLE && (own || newerMinority)) {
+            boolean newer =
+                    branch.equals(newest)
+                            && (branch.standing() == Branch.Standing.MINORITY
+                                    || branch.unconfirmed());
+            if (branch.standing() != Branch.Standing.ELIGIBLE && (own || newer)) {
                 return Optional.of(
                         "The %s branch is not used. It ends with %s. To restore it, add --branch %s."
                                 .formatted(
@@ -130,10 +128,12 @@ public record BranchSelector(
     private OperatorException forked(List<Branch> undecided) {
         Remedy remedy = Remedy.NONE;
         for (var branch : undecided) {
-            var owner =
-                    branch.recorded() && ownLineage.equals(Optional.of(branch.lineage()))
-                            ? "this manager's; "
-                            : "";
+            var owner = "";
+            if (branch.unconfirmed()) {
+                owner = "has no confirmed past; ";
+            } else if (branch.recorded() && ownLineage.equals(Optional.of(branch.lineage()))) {
+                owner = "this manager's; ";
+            }
             remedy =
                     remedy.then(
                             Remedy.repeat()
@@ -141,7 +141,7 @@ public record BranchSelector(
                                     .comment(owner + branch.description()));
         }
         return ErrorCode.HISTORY_FORKED.error(
-                "the backups of cluster %s have %d branches with different data, and no running cluster confirms one"
+                "the backups of cluster %s have %d branches, and no running cluster confirms one"
                         .formatted(stored.backups().cluster(), undecided.size()),
                 "Nothing was restored or changed.",
                 remedy);

@@ -34,7 +34,8 @@ import java.util.stream.Stream;
 ///
 /// Rollbacks and forks link lineages into a tree. Each open lineage with objects of its own is an
 /// end of its tree, and the ends are branches if there are several. The history of a branch is its
-/// lineage and, of each ancestor, the [LineagePart] that leads to it.
+/// lineage and, of each ancestor, the [LineagePart] that leads to it. An unconfirmed lineage has no
+/// part of its ancestors.
 ///
 /// A restore or a new cluster ID starts another tree. Ends of different trees are branches too if
 /// they were written at the same time, as after the restore of a clone.
@@ -87,7 +88,7 @@ public final class Branches {
 
     private List<LineageManifest> forksOf(LineageId parent) {
         return lineages.successors(parent).stream()
-                .filter(next -> next.fork().filter(fork -> !fork.minority()).isPresent())
+                .filter(next -> next.forkedAs(LineageManifest.Fork.Kind.DIVERGED))
                 .toList();
     }
 
@@ -130,6 +131,7 @@ public final class Branches {
     private void addEnd(String id, LineageId lineage, Optional<LineagePart> part) {
         var history = leadingTo(lineage, part, stored);
         var standing = standing(lineage);
+        boolean unconfirmed = lineages.unconfirmed(lineage);
         for (var ancestor : lineages.ancestry(lineage)) {
             var snapshots =
                     history.snapshots(ancestor).stream()
@@ -138,6 +140,7 @@ public final class Branches {
                                             id,
                                             lineage,
                                             standing,
+                                            unconfirmed,
                                             RecordedState.of(snapshot),
                                             snapshot.keyspace().writer(),
                                             snapshot.takenAt()));
@@ -149,6 +152,7 @@ public final class Branches {
                                             id,
                                             lineage,
                                             standing,
+                                            unconfirmed,
                                             RecordedState.of(segment),
                                             segment.keyspace().writer(),
                                             segment.notAfter()));
@@ -233,6 +237,19 @@ public final class Branches {
                 .toList();
     }
 
+    /// Returns the undecided branches that a cluster in this lineage may continue.
+    public List<Branch> undecidedWith(LineageId lineage) {
+        return undecided().stream()
+                .filter(branch -> branch.lineage().clusterId().equals(lineage.clusterId()))
+                .filter(branch -> lineages.related(branch.lineage(), lineage))
+                .filter(branch ->
+                        rivalsOf(branch).stream()
+                                .anyMatch(rival ->
+                                        eligible(rival)
+                                                && lineages.related(rival.lineage(), lineage)))
+                .toList();
+    }
+
     private static boolean eligible(Branch branch) {
         return branch.standing() == Standing.ELIGIBLE;
     }
@@ -286,7 +303,7 @@ public final class Branches {
         return new BranchChoice(
                 lineages.nextChoice(),
                 branch.lineage(),
-                rivalsOf(branch).stream().map(Branch::lineage).toList(),
+                rivalsOf(branch).stream().map(Branch::lineage).distinct().toList(),
                 user,
                 now);
     }
@@ -342,7 +359,12 @@ public final class Branches {
             var parent = ancestry.get(i);
             var child = lineages.manifest(ancestry.get(i - 1)).orElseThrow();
             var forks = forksOf(parent);
-            if (forks.contains(child)) {
+            if (child.forkedAs(LineageManifest.Fork.Kind.UNCONFIRMED)) {
+                for (var ancestor : ancestry.subList(i, ancestry.size())) {
+                    history = history.keeping(ancestor, LineagePart.NOTHING);
+                }
+                break;
+            } else if (forks.contains(child)) {
                 history = history.keeping(parent, LineagePart.continuedBy(child, stored));
             } else if (!forks.isEmpty()
                     || child.fork().isPresent()

@@ -2,12 +2,10 @@ package dev.quorate.backup.history;
 
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.manager.state.StateRecord;
-import dev.quorate.manager.state.StateStore;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -23,8 +21,13 @@ public record HistoryFindings(
     private static final int FORMAT = 1;
 
     /// @param own whether this manager writes to the branch
+    /// @param unconfirmed see [Branch]
     public record BranchSummary(
-            String id, Branch.Standing standing, boolean own, String description) {}
+            String id,
+            Branch.Standing standing,
+            boolean own,
+            boolean unconfirmed,
+            String description) {}
 
     /// Archived revisions that a snapshot has contradicted.
     public record Mismatch(String lineage, long first, long last, String reason, Instant at) {
@@ -40,16 +43,8 @@ public record HistoryFindings(
 
     record Accepted(int format, List<Mismatch> mismatches) {}
 
-    /// Replaces the findings, unless those in the state come from a later listing.
-    public static void update(
-            OwnHistory own, StoredHistory stored, Instant listedAt, InstantSource clock)
+    static HistoryFindings of(StoredHistory stored, HistoryLedger own, Instant listedAt)
             throws IOException {
-        var earlier = read(own.state());
-        if (earlier.isPresent()
-                && earlier.get().at.isAfter(listedAt)
-                && !earlier.get().at.isAfter(clock.instant())) {
-            return;
-        }
         var branches = Branches.of(stored);
         var ownLineage = own.lastLineage();
         var reported = new LinkedHashSet<>(branches.undecided());
@@ -69,6 +64,7 @@ public record HistoryFindings(
                                         branch.id(),
                                         branch.standing(),
                                         ownLineage.equals(Optional.of(branch.lineage())),
+                                        branch.unconfirmed(),
                                         branch.description()))
                         .toList();
         var mismatches =
@@ -76,15 +72,7 @@ public record HistoryFindings(
                         .filter(Gap::mismatch)
                         .map(Mismatch::of)
                         .toList();
-        file(own.state())
-                .write(
-                        new HistoryFindings(FORMAT, listedAt, summaries, mismatches),
-                        StateStore.Durability.DEFERRED);
-    }
-
-    /// Returns empty if the store was never listed, or the record is corrupt.
-    public static Optional<HistoryFindings> read(StoredClusterState state) throws IOException {
-        return file(state).readIfValid();
+        return new HistoryFindings(FORMAT, listedAt, summaries, mismatches);
     }
 
     /// Returns the mismatches that no operator has accepted.
@@ -100,10 +88,6 @@ public record HistoryFindings(
     /// Stops reporting the mismatches. Restores still refuse their revisions.
     public void acceptMismatches(StoredClusterState state) throws IOException {
         acceptedFile(state).write(new Accepted(FORMAT, mismatches));
-    }
-
-    private static StateRecord<HistoryFindings> file(StoredClusterState state) {
-        return state.record("history-findings.json", HistoryFindings.class);
     }
 
     private static StateRecord<Accepted> acceptedFile(StoredClusterState state) {

@@ -404,7 +404,7 @@ public final class BackupRepository {
     /// Records an operator's choice between branches.
     ///
     /// @return false if another choice has taken the same sequence number
-    public boolean record(BranchChoice choice, SigningKey key)
+    public boolean recordChoice(BranchChoice choice, SigningKey key)
             throws IOException, InterruptedException {
         if (isRevoked(layout.choice(choice), key)) {
             store.delete(layout.choice(choice));
@@ -789,8 +789,15 @@ public final class BackupRepository {
             SigningKey key,
             SnapshotUploader.Context context)
             throws IOException, InterruptedException {
+        SnapshotUploader uploader = uploader(key, context);
+        return uploader.commit(uploader.upload(file, draft));
+    }
+
+    /// Returns the steps of [#publish], for a caller that must act before the manifest exists.
+    public SnapshotUploader uploader(SigningKey key, SnapshotUploader.Context context)
+            throws IOException {
         Optional<FencingToken> token =
                 store instanceof FencedStore fenced ? fenced.backupToken() : Optional.empty();
-        return new SnapshotUploader(store, layout, key, token).publish(file, draft, context);
+        return new SnapshotUploader(store, layout, key, token, context);
     }
 }

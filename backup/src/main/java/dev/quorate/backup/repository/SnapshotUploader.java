@@ -29,6 +29,9 @@ import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.host.fence.FencingToken;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,16 +45,21 @@ import java.util.OptionalLong;
 /// Uploads a snapshot file, reads it back, and then uploads the manifest. If the process is killed
 /// before the last step, no backup exists.
 public final class SnapshotUploader {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotUploader.class);
+
     private final BackupStore store;
     private final RepositoryLayout layout;
     private final SigningKey key;
     private final Optional<FencingToken> token;
+    private final Context context;
 
     SnapshotUploader(
             BackupStore store,
             RepositoryLayout layout,
             SigningKey key,
-            Optional<FencingToken> token) {
+            Optional<FencingToken> token,
+            Context context) {
+        this.context = context;
         this.token = token;
         this.store = store;
         this.layout = layout;
@@ -74,8 +82,23 @@ public final class SnapshotUploader {
             Instant takenAt,
             AgeRecipients recipients,
             Check check) {
-        BackupId id() {
+        public BackupId id() {
             return new BackupId(takenAt, revision);
+        }
+
+        /// Returns the draft for another lineage, which no archiver follows yet.
+        public Draft movedTo(LineageId other) {
+            return new Draft(
+                    clusterUid,
+                    other,
+                    clusterId,
+                    etcdVersion,
+                    source.withArchive(Optional.empty()),
+                    revision,
+                    toolVersion,
+                    takenAt,
+                    recipients,
+                    check);
         }
     }
 
@@ -83,7 +106,7 @@ public final class SnapshotUploader {
     /// check passes.
     @FunctionalInterface
     public interface Check {
-        /// Runs once, on its own thread.
+        /// Runs once for each upload, on its own thread.
         ///
         /// @throws OperatorException if the file must not become a backup
         Checked run() throws IOException, InterruptedException;
@@ -120,15 +143,51 @@ public final class SnapshotUploader {
         }
     }
 
-    Manifest publish(Path file, Draft draft, Context context)
-            throws IOException, InterruptedException {
-        var encrypted = draft.recipients().any();
-        var data = layout.data(draft.lineage(), draft.id(), encrypted);
+    /// A data object without a manifest, which is no backup yet.
+    public static final class Upload {
+        private final Draft draft;
+        private final ObjectKey data;
+        private final SnapshotEncoder encoder;
+        private final ContentDigest stored;
+
+        private Upload(Draft draft, ObjectKey data, SnapshotEncoder encoder, ContentDigest stored) {
+            this.draft = draft;
+            this.data = data;
+            this.encoder = encoder;
+            this.stored = stored;
+        }
+    }
+
+    /// Uploads a file while the draft's check runs.
+    public Upload upload(Path file, Draft draft) throws IOException, InterruptedException {
+        var data = layout.data(draft.lineage(), draft.id(), draft.recipients().any());
         context.before().pass();
         context.listener().started("checking and uploading", Files.size(file));
         var encoder = new SnapshotEncoder(file, draft, layout.cluster(), context.listener());
-        var stored = upload(data, new ClusterData(draft.recipients().texts(), encoder));
-        var difference = difference(data, encoder, stored.bytes(), encrypted, context.listener());
+        var stored = put(data, new ClusterData(draft.recipients().texts(), encoder));
+        return new Upload(draft, data, encoder, stored);
+    }
+
+    /// Deletes an upload that will get no manifest. If the store refuses, a later prune deletes it.
+    public void discard(Upload upload) {
+        try {
+            store.delete(upload.data);
+        } catch (IOException | OperatorException refused) {
+            LOG.atDebug().setCause(refused).log("cannot delete {}", upload.data);
+        }
+    }
+
+    /// Reads an upload back, and makes it a backup by writing its manifest.
+    public Manifest commit(Upload upload) throws IOException, InterruptedException {
+        Draft draft = upload.draft;
+        ObjectKey data = upload.data;
+        var difference =
+                difference(
+                        data,
+                        upload.encoder,
+                        upload.stored.bytes(),
+                        draft.recipients().any(),
+                        context.listener());
         if (difference.isPresent()) {
             throw ErrorCode.UPLOAD_MISMATCH.error(
                     "upload of %s failed the read-back check: %s".formatted(data, difference.get()),
@@ -137,7 +196,8 @@ public final class SnapshotUploader {
                             .then(Subcommand.BACKUP_NOW.on(layout.cluster())));
         }
         context.before().pass();
-        var manifest = manifest(draft, encoder.checked(), stored, context.clock().instant());
+        var manifest =
+                manifest(draft, upload.encoder.checked(), upload.stored, context.clock().instant());
         var manifestKey = layout.manifest(draft.lineage(), draft.id());
         var content = SignedJson.write(manifest, key);
         if (!SmallObject.publish(store, manifestKey, content)) {
@@ -146,7 +206,7 @@ public final class SnapshotUploader {
         return manifest;
     }
 
-    private ContentDigest upload(ObjectKey data, ClusterData content)
+    private ContentDigest put(ObjectKey data, ClusterData content)
             throws IOException, InterruptedException {
         return switch (store.put(data, content, PutCondition.IF_ABSENT)) {
             case PutResult.Stored(var bytes, var sha256) -> new ContentDigest(sha256, bytes);

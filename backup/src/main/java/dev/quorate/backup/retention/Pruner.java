@@ -17,6 +17,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
@@ -26,7 +27,6 @@ import dev.quorate.backup.repository.BackupDeleter;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.retention.RetentionCandidate.VerificationState;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.verify.LogEventSource;
 import dev.quorate.certs.SigningKey;
@@ -197,7 +197,7 @@ public final class Pruner {
         Optional<LineageId> ownLineage = Optional.empty();
         if (state.isPresent()) {
             ownLineage =
-                    CurrentLineage.read(state.get()).map(last -> new LineageId(last.lineage()));
+                    HistoryLedger.current(state.get()).map(last -> new LineageId(last.lineage()));
         }
         if (!branches.undecided().isEmpty()) {
             throw forked("the backups have branches with different data, and none is chosen");

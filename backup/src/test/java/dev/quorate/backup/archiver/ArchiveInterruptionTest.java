@@ -19,8 +19,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.WriterId;
-import dev.quorate.backup.history.OwnHistory;
-import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.backup.repository.BackupRepository;
@@ -252,10 +251,11 @@ class ArchiveInterruptionTest {
                         Optional.of(new LineageOrigin("test", LINEAGE, 10)),
                         Instant.EPOCH),
                 key);
-        new OwnHistory(new StoredClusterState(root), "store")
-                .add(
-                        RecordedState.ofSnapshot(
-                                successor, new BackupId(Instant.EPOCH, 100), PublishedDigest.NONE),
+        new HistoryLedger(new StoredClusterState(root), "store")
+                .remember(
+                        successor,
+                        new HistoryLedger.NewSnapshot(
+                                new BackupId(Instant.EPOCH, 100), PublishedDigest.NONE, ""),
                         false);
         return successor;
     }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
-import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
-import dev.quorate.backup.capture.DataLossHeuristicsTest;
 import dev.quorate.backup.catalog.Suspicion;
+import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
+import dev.quorate.backup.history.DataLossHeuristicsTest;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StoredClusterState;
 

@@ -3,8 +3,6 @@ package dev.quorate.backup.status;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
-import dev.quorate.backup.capture.DataLossHeuristicsTest;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
@@ -12,6 +10,8 @@ import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
+import dev.quorate.backup.history.DataLossHeuristicsTest;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.status.RepositorySummary.LevelSummary;
 import dev.quorate.backup.status.RepositorySummary.Newest;

@@ -1,8 +1,8 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.app.recovery.SplitBrainService;
+import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -81,7 +81,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             var accept = found && !confirm.dryRun;
             if (accept) {
                 terminal.confirm(confirm, "Stop reporting this loss");
-                service.acceptLoss(inventory, lineage);
+                service.acceptLoss(inventory, lineage, caller());
                 splitBrains.accept(cluster, returned, caller());
             }
             String text;

@@ -59,8 +59,8 @@ public final class BackupStatusCommand extends RepositoryCommand {
             if (!window.branches().isEmpty() && window.latest().isEmpty()) {
                 terminal()
                         .warning(
-                                "the backups have forked: several writers have stored different"
-                                        + " data for this cluster");
+                                "the backups have forked: several writers have stored data for this"
+                                        + " cluster");
                 scope.cluster().ifPresent(cluster -> suggestChoice(window, cluster.name()));
             }
             return result.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
@@ -130,7 +130,14 @@ public final class BackupStatusCommand extends RepositoryCommand {
         terminal().data("");
         terminal().data(table, "");
         for (var branch : window.branches()) {
-            if (branch.own() && List.of("minority", "abandoned").contains(branch.state())) {
+            if (branch.unconfirmed()) {
+                String writer = branch.writtenHere() ? "this manager" : "its writer";
+                terminal()
+                        .warning(
+                                "branch %s has no past: %s could not confirm that its cluster continues another branch"
+                                        .formatted(branch.id(), writer));
+            }
+            if (branch.writtenHere() && List.of("minority", "abandoned").contains(branch.state())) {
                 terminal()
                         .warning(
                                 "this manager writes to the %s branch, which restores do not use"
@@ -144,7 +151,7 @@ public final class BackupStatusCommand extends RepositoryCommand {
                 window.branches().stream()
                         .filter(branch -> branch.state().equals("undecided"))
                         .toList();
-        var own = undecided.stream().filter(WindowInfo.BranchInfo::own).toList();
+        var own = undecided.stream().filter(WindowInfo.BranchInfo::writtenHere).toList();
         for (var branch : own.isEmpty() ? undecided : own) {
             suggest(
                     Subcommand.BACKUP_CHOOSE_BRANCH

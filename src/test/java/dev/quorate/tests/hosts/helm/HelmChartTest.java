@@ -135,6 +135,20 @@ class HelmChartTest {
     }
 
     @Test
+    void testStoresNoSnapshotThatNoArchiverCanConfirm() {
+        String withArchive =
+                only(render("-f endpoints"), "Pod").at("/spec/containers/0/command/2").asString();
+        String without =
+                only(render("-f endpoints --set cluster.spec.backup.archive.enabled=false"), "Pod")
+                        .at("/spec/containers/0/command/2")
+                        .asString();
+
+        assertThat(withArchive.strip()).endsWith("\nexec quorate backup now -c prod");
+        assertThat(without.strip())
+                .endsWith("backup now -c prod --store file:///var/lib/quorate/test");
+    }
+
+    @Test
     void rendersASpecThatNamesTheMountedSecrets() {
         var objects = render("-f endpoints -f everything");
         var spec = spec(objects);

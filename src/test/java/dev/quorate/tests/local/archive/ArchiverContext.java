@@ -8,7 +8,7 @@ import dev.quorate.backup.archiver.WatchSources;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.WriterId;
-import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.status.ChainKeys;
@@ -64,7 +64,7 @@ public record ArchiverContext(
                         changes,
                         etcd,
                         sources,
-                        new TestBaseSnapshots(this, new OwnHistory(state, "store")),
+                        new TestBaseSnapshots(this, new HistoryLedger(state, "store")),
                         backups(),
                         log(),
                         "store",

@@ -2,13 +2,13 @@ package dev.quorate.tests.local.archive;
 
 import dev.quorate.backup.archiver.BaseSnapshots;
 import dev.quorate.backup.catalog.Manifest;
-import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DigestKey;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.ArchiverFindings;
-import dev.quorate.backup.history.LineageResolver;
-import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.ContinuityRules;
+import dev.quorate.backup.history.EvidenceCollector;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.repository.SnapshotUploader;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
@@ -29,25 +29,22 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /// Takes base snapshots of a test cluster the way `backup now` does for a managed cluster.
-record TestBaseSnapshots(ArchiverContext context, OwnHistory own) implements BaseSnapshots {
+record TestBaseSnapshots(ArchiverContext context, HistoryLedger own) implements BaseSnapshots {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
 
     @Override
     public Base take(String reason, ArchiverFindings findings)
             throws IOException, InterruptedException {
-        var lineage =
-                own.lineage(
-                        context.backups().lineages(context.key().verifyingKey()),
-                        context.lineage(),
-                        "");
-        var resolver =
-                new LineageResolver(
+        var lineages = context.backups().lineages(context.key().verifyingKey());
+        var lineage = own.lineage(lineages, context.lineage(), "");
+        var collector =
+                new EvidenceCollector(
+                        own,
                         context.backups(),
                         context.key(),
                         new ChainKeys(new StoredClusterState(context.root()), context.recipients()),
-                        own,
-                        lineage,
-                        findings);
+                        new EvidenceCollector.Situation(
+                                lineage, lineages, false, true, false, findings));
         var file = Files.createTempFile(context.root(), "base", ".db");
         try {
             for (var endpoint : context.sources().inOrder()) {
@@ -58,7 +55,7 @@ record TestBaseSnapshots(ArchiverContext context, OwnHistory own) implements Bas
                     try (var out = Files.newOutputStream(file)) {
                         context.etcd().snapshot(endpoint, out, DEADLINE);
                     }
-                    return Base.of(publish(resolver, file, takenAt, member, revision));
+                    return Base.of(publish(collector, file, takenAt, member, revision));
                 } catch (EtcdException unreachable) {
                     System.err.println(unreachable.getMessage());
                 }
@@ -70,7 +67,7 @@ record TestBaseSnapshots(ArchiverContext context, OwnHistory own) implements Bas
     }
 
     private Manifest publish(
-            LineageResolver resolver,
+            EvidenceCollector collector,
             Path file,
             Instant takenAt,
             EndpointProbe.Status member,
@@ -81,18 +78,20 @@ record TestBaseSnapshots(ArchiverContext context, OwnHistory own) implements Bas
                     instanceof SnapshotVerdict.Intact(var report))) {
                 throw new IOException("the snapshot is corrupt");
             }
-            var assignment =
-                    resolver.assign(
-                            new LineageResolver.NewSnapshot(
-                                    snapshot, report, takenAt, false, Agreement.NOT_COMPARABLE));
+            var verdict =
+                    ContinuityRules.decide(collector.collect(snapshot, report, takenAt, List.of()));
             var digest =
                     DigestKey.publish(
                             report.revision(),
                             OptionalLong.of(report.keyspaceDigest()),
                             context.recipients().any(),
                             context.key());
+            var taken =
+                    new HistoryLedger.NewSnapshot(
+                            new BackupId(takenAt, report.revision()), digest, "");
             var lineage =
-                    resolver.apply(assignment, new BackupId(takenAt, report.revision()), digest);
+                    own.record(verdict, taken, collector, context.backups(), context.key())
+                            .lineage();
             return context.backups()
                     .publish(
                             file,

@@ -30,13 +30,13 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.FencedStore;
 import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.repository.Successions;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
@@ -386,7 +386,7 @@ public record AdoptionService(
                 || endpoints.equals(baseline.connection().orElseThrow().endpoints())) {
             return Optional.empty();
         }
-        return CurrentLineage.read(clusters.managerState().clusterDirectory(spec.name()))
+        return HistoryLedger.current(clusters.managerState().clusterDirectory(spec.name()))
                 .map(last -> new LineageId(last.lineage()).clusterId())
                 .filter(id -> !id.equals("%016x".formatted(etcd.clusterId())));
     }
@@ -417,7 +417,7 @@ public record AdoptionService(
             binaries.copyIfMissing(cluster, version, progress);
             Optional<LineageManifest> lineage = takeover.flatMap(Takeover::lineage);
             if (lineage.isPresent()) {
-                continueLineage(cluster, lineage.get(), caller);
+                HistoryLedger.of(cluster).takeOver(lineage.get());
             }
         }
         Adopted adopted = takeFirstBackup(plan, caller, progress);
@@ -858,20 +858,6 @@ public record AdoptionService(
             throws IOException {
         SigningKey key = cluster.pki().signer();
         progress.note("Created the signing key " + key.verifyingKey().fingerprint());
-    }
-
-    /// The first backup then reports it if etcd no longer has this history.
-    private static void continueLineage(Cluster cluster, LineageManifest earlier, Caller caller)
-            throws IOException {
-        var _ =
-                CurrentLineage.update(
-                        cluster.state(),
-                        earlier.lineage(),
-                        Long.MAX_VALUE,
-                        Optional.empty(),
-                        false,
-                        earlier.openedAt(),
-                        caller.user());
     }
 
     private Adopted takeFirstBackup(Plan plan, Caller caller, ProgressListener progress)

@@ -13,8 +13,8 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.LiveContent;
-import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.inspect.KeyHistory;
@@ -259,10 +259,7 @@ public record BackupScope(
 
     /// Returns the lineage that this manager wrote to last.
     public Optional<LineageId> ownLineage() throws IOException {
-        return cluster.isEmpty()
-                ? Optional.empty()
-                : new OwnHistory(cluster.get().state(), cluster.get().backupStore().identity())
-                        .lastLineage();
+        return cluster.isEmpty() ? Optional.empty() : HistoryLedger.of(cluster.get()).lastLineage();
     }
 
     /// Returns the data of the running cluster, which is contacted only for a comparison.

@@ -20,18 +20,16 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.format.SignatureStatus;
-import dev.quorate.backup.history.Branch;
+import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
-import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.snapshot.SnapshotFile;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
-import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.LockManager.Role;
 
 import java.io.IOException;
@@ -114,7 +112,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             var signature = new SignatureStatus.Signed(scope.trustedKey().orElseThrow());
             var backup = new Backup(captured.manifest(), signature, captured.verification(), false);
             var caveats = new ArrayList<>(scope.store().capabilities().warnings());
-            CurrentLineage.read(cluster.state())
+            HistoryLedger.current(cluster.state())
                     .flatMap(CurrentLineage::unverified)
                     .filter(last -> last.at().equals(captured.manifest().takenAt()))
                     .ifPresent(last -> caveats.add(last.message()));
@@ -137,7 +135,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
         if (snapshot.source().archivedRevision().isEmpty() || snapshot.keyspace().disputed()) {
             return true;
         }
-        var own = new OwnHistory(cluster.state(), cluster.backupStore().identity());
+        var own = HistoryLedger.of(cluster);
         return Deadline.after(COMPARISON_WAIT, cluster.clock())
                 .await(
                         POLL_INTERVAL,
@@ -148,7 +146,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
 
     private static Optional<String> mismatchWith(Cluster cluster, Manifest snapshot)
             throws IOException {
-        return HistoryFindings.read(cluster.state()).stream()
+        return HistoryLedger.findings(cluster.state()).stream()
                 .flatMap(findings -> findings.mismatches().stream())
                 .filter(mismatch ->
                         mismatch.last() >= snapshot.revision()
@@ -311,7 +309,12 @@ public record BackupService(InstantSource clock, BackupScope scope) {
     public Choice planChoice(String id, Caller caller) throws IOException {
         scope.requireOwnership();
         var branches = scope.branches();
-        if (!branches.all().stream().allMatch(Branch::recorded)) {
+        // The sides of a fork that no backup has recorded share a lineage, and can only be
+        // abandoned together.
+        if (branches.all().stream()
+                .anyMatch(side ->
+                        !side.recorded()
+                                && (side.id().equals(id) || side.lineage().text().equals(id)))) {
             throw ErrorCode.HISTORY_FORKED.error(
                     "cannot choose a branch yet: no backup has recorded the fork",
                     "Nothing was changed. Restores can select a branch with --branch.",
@@ -340,26 +343,17 @@ public record BackupService(InstantSource clock, BackupScope scope) {
     public void choose(Choice choice) throws IOException, InterruptedException {
         var cluster = scope.requireOwnership();
         var record = choice.record();
-        if (!scope.repository().record(record, cluster.pki().signer())) {
+        var ledger = new HistoryLedger(cluster.state(), scope.address().identity());
+        if (!ledger.choose(record, scope.repository(), cluster.pki().signer())) {
             throw ErrorCode.CONFLICT.error(
                     "another choice of a branch was recorded in the meantime",
                     "This choice was not recorded.",
                     Subcommand.BACKUP_STATUS.on(scope.name()));
         }
-        cluster.state()
-                .append(
-                        ClusterEvent.of(
-                                record.at(),
-                                "lineage",
-                                "branch %s of the backups was chosen".formatted(record.chosen()),
-                                record.user()));
+
         if (scope.isConfiguredStore()) {
             var listedAt = clock.instant();
-            HistoryFindings.update(
-                    new OwnHistory(cluster.state(), scope.address().identity()),
-                    scope.allBranches(),
-                    listedAt,
-                    clock);
+            ledger.updateFindings(scope.allBranches(), listedAt, clock);
         }
     }
 }

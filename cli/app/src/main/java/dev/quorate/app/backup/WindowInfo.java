@@ -38,18 +38,29 @@ public record WindowInfo(
     /// One of several histories.
     ///
     /// @param state `undecided`, `used`, `minority` or `abandoned`
-    /// @param own whether this manager writes to it
+    /// @param own whether this manager writes to it, and its past is confirmed
+    /// @param unconfirmed whether its writer could not tell which other branch it continues
     public record BranchInfo(
-            String id, String state, boolean own, long lastRevision, Instant until, String writer) {
+            String id,
+            String state,
+            boolean own,
+            boolean unconfirmed,
+            @JsonIgnore boolean writtenHere,
+            long lastRevision,
+            Instant until,
+            String writer) {
         static BranchInfo of(Branch branch, Branches all, Optional<LineageId> own) {
             var state = branch.standing().text();
             if (branch.standing() == Branch.Standing.ELIGIBLE) {
                 state = all.undecided().contains(branch) ? "undecided" : "used";
             }
+            boolean writtenHere = branch.recorded() && own.equals(Optional.of(branch.lineage()));
             return new BranchInfo(
                     branch.id(),
                     state,
-                    branch.recorded() && own.equals(Optional.of(branch.lineage())),
+                    writtenHere && !branch.unconfirmed(),
+                    branch.unconfirmed(),
+                    writtenHere,
                     branch.end().revision(),
                     branch.until(),
                     branch.writer().toString());

@@ -1,17 +1,18 @@
 package dev.quorate.app.inventory;
 
 import dev.quorate.OperatorException;
+import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
-import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.repository.BackupRepository;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;
@@ -19,6 +20,7 @@ import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.RestoreRates;
 import dev.quorate.restore.plan.RestorableCatalog;
 import dev.quorate.restore.plan.RestoreChain;
@@ -30,6 +32,8 @@ import java.util.Optional;
 
 /// Lists the backup store of a cluster, and finds the objects that were deleted outside Quorate.
 public record InventoryService(StoreOpener stores, Cluster cluster) {
+    private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(5);
+
     /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
     ///
     /// @throws OperatorException if the store is unreachable
@@ -52,8 +56,8 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
             // it.
             var listedAt = cluster.clock().instant();
             var all = StoredHistory.read(opened.repository(), opened.log(cluster), key);
-            var own = new OwnHistory(cluster.state(), opened.address().identity());
-            HistoryFindings.update(own, all, listedAt, cluster.clock());
+            var own = new HistoryLedger(cluster.state(), opened.address().identity());
+            own.updateFindings(all, listedAt, cluster.clock());
             recordSplitBrains(opened.repository(), all.backups(), key);
             var history = Branches.of(all).seenFrom(own.lastLineage());
             var catalog = history.backups();
@@ -126,7 +130,7 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
 
     /// Returns the current lineage if the cluster lost all or part of the history before it.
     public Optional<CurrentLineage> afterLostHistory() throws IOException {
-        return CurrentLineage.read(cluster.state())
+        return HistoryLedger.current(cluster.state())
                 .filter(lineage ->
                         lineage.lost().isPresent()
                                 || lineage.previous().isPresent()
@@ -140,13 +144,20 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
     }
 
     private Optional<HistoryFindings> findings() throws IOException {
-        return HistoryFindings.read(cluster.state());
+        return HistoryLedger.findings(cluster.state());
     }
 
-    public void acceptLoss(StoreInventory scanned, Optional<CurrentLineage> history)
-            throws IOException {
+    public void acceptLoss(StoreInventory scanned, Optional<CurrentLineage> history, Caller caller)
+            throws IOException, InterruptedException {
         if (history.isPresent()) {
-            history.get().accept(cluster.state());
+            try (var _ =
+                    cluster.lock(
+                            Role.BACKUP,
+                            "backup accept-loss -c " + cluster.name(),
+                            caller.user(),
+                            BACKUP_LOCK_TIMEOUT)) {
+                HistoryLedger.of(cluster).accept(history.get());
+            }
         }
         var findings = findings();
         if (findings.isPresent()) {

@@ -11,8 +11,8 @@ import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.LiveContent;
-import dev.quorate.backup.history.OwnHistory;
 import dev.quorate.backup.log.segment.EncryptionHeader;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -49,7 +49,7 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
             var now = etcd.revision(endpoint, CALL_TIMEOUT);
             var incarnation = cluster.record().incarnation();
             return find(
-                    new OwnHistory(cluster.state(), scope.address().identity())
+                    new HistoryLedger(cluster.state(), scope.address().identity())
                             .lineage(
                                     scope.repository().lineages(scope.requireTrust()),
                                     LineageId.of(now.clusterId(), incarnation),

@@ -11,7 +11,7 @@ import dev.quorate.app.recovery.InPlacePlanner.Options;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedDriver;
 import dev.quorate.manager.observe.ClusterView;
@@ -228,15 +228,8 @@ public record InPlaceDrivers(
                         var signer = cluster.pki().signer();
                         var lineage = LineageId.of(clusterId, record.incarnation());
                         scope.repository().requireOwner(record.uid(), signer.verifyingKey());
-                        scope.repository()
-                                .openLineage(
-                                        new LineageManifest(
-                                                lineage,
-                                                record.incarnation(),
-                                                lineage.clusterId(),
-                                                LineageOrigin.parse(record.origin()),
-                                                cluster.clock().instant()),
-                                        signer);
+                        HistoryLedger.openFirstLineage(
+                                cluster, scope.repository(), lineage, cluster.clock().instant());
                     } catch (OperatorException | IOException | InterruptedException failed) {
                         // The backup after the restore reports the cause.
                         LOG.debug("cannot open the lineage", failed);

@@ -8,7 +8,7 @@ import dev.quorate.app.backup.Repositories;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.Branches;
-import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
@@ -79,7 +79,7 @@ public record RunbookService(Clusters clusters, Repositories repositories, Insta
     }
 
     private static boolean followsMinority(Cluster cluster) throws IOException {
-        return HistoryFindings.read(cluster.state()).stream()
+        return HistoryLedger.findings(cluster.state()).stream()
                 .flatMap(findings -> findings.branches().stream())
                 .anyMatch(branch -> branch.own() && branch.standing() == Branch.Standing.MINORITY);
     }

@@ -12,11 +12,11 @@ import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.app.status.model.SecondaryReport;
 import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.ReturnedCopies;
@@ -245,9 +245,9 @@ public record FactReader(
 
     private ClusterFacts.HistoryFacts history(ClusterSpec spec, ClusterView view)
             throws IOException {
-        Optional<HistoryFindings> findings = HistoryFindings.read(state);
+        Optional<HistoryFindings> findings = HistoryLedger.findings(state);
         return new ClusterFacts.HistoryFacts(
-                CurrentLineage.read(state),
+                HistoryLedger.current(state),
                 ArchiveWatermark.read(state),
                 findings.map(HistoryFindings::branches).orElse(List.of()),
                 findings.isPresent() ? findings.get().openMismatches(state) : List.of(),

@@ -489,16 +489,19 @@ class HistoryScenariosTest {
         var foreign = clone.backUp();
         production.write(20);
         production.compact();
-        production.backUp();
+        var first = production.backUp();
         clone.write(60);
         clone.compact();
         clone.backUp();
 
-        production.backUp();
+        var second = production.backUp();
 
         assertThat(restores().history().backups().backups())
                 .extracting(Backup::manifest)
-                .hasSize(3)
-                .doesNotContain(foreign);
+                .containsExactly(first, second);
+        assertThat(first.lineage()).isNotEqualTo(foreign.lineage());
+        assertRefused(
+                ErrorCode.HISTORY_FORKED,
+                () -> Restores.elsewhere(world, world.primary, Optional.empty()));
     }
 }

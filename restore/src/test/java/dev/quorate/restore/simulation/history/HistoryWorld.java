@@ -215,7 +215,7 @@ final class HistoryWorld implements Clock, Closeable {
         var branches = branches();
         assertThat(
                         repository()
-                                .record(
+                                .recordChoice(
                                         branches.choose(
                                                 branches.named(lineage.text()), "test", instant()),
                                         key))

@@ -6,7 +6,7 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.HistoryFindings;
-import dev.quorate.backup.history.OwnHistory;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterConnector;
@@ -158,10 +158,10 @@ final class Node {
     }
 
     Optional<LineageId> lineage() throws IOException {
-        return new OwnHistory(cluster.state(), cluster.backupStore().identity()).lastLineage();
+        return HistoryLedger.of(cluster).lastLineage();
     }
 
     HistoryFindings findings() throws IOException {
-        return HistoryFindings.read(cluster.state()).orElseThrow();
+        return HistoryLedger.findings(cluster.state()).orElseThrow();
     }
 }

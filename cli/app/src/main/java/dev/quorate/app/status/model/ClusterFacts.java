@@ -1,10 +1,10 @@
 package dev.quorate.app.status.model;
 
 import dev.quorate.Remedy;
+import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryFindings.BranchSummary;
 import dev.quorate.backup.status.ArchiveWatermark;
-import dev.quorate.backup.status.CurrentLineage;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;

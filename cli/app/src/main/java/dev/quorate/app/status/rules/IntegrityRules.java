@@ -8,11 +8,11 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.Condition.Severity;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.history.Branch;
+import dev.quorate.backup.history.CurrentLineage;
+import dev.quorate.backup.history.CurrentLineage.Point;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryFindings.BranchSummary;
 import dev.quorate.backup.status.ArchiveWatermark;
-import dev.quorate.backup.status.CurrentLineage;
-import dev.quorate.backup.status.CurrentLineage.Point;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.manager.observe.ClusterView;
@@ -151,10 +151,8 @@ final class IntegrityRules {
                     case ELIGIBLE ->
                             Condition.of(
                                             Reason.HISTORY_FORKED,
-                                            "another writer, such as a cloned node, has stored"
-                                                + " different data for this cluster, and pruning is"
-                                                + " suspended: "
-                                                    + others)
+                                            "%s, and pruning is suspended: %s"
+                                                    .formatted(describeFork(branches), others))
                                     .withRemedy(window.then(choose));
                     case ABANDONED ->
                             Condition.of(
@@ -180,6 +178,21 @@ final class IntegrityRules {
                                                     .then(choose));
                 };
         return Optional.of(condition);
+    }
+
+    /// Claims different data only if a comparison has shown it.
+    private static String describeFork(List<BranchSummary> branches) {
+        for (BranchSummary branch : branches) {
+            if (branch.own() && branch.unconfirmed()) {
+                return "the store has backups of several writers, and it is unknown which of them this cluster continues. Backups from here continue in branch %s, which has no past"
+                        .formatted(branch.id());
+            }
+        }
+        if (branches.stream().filter(branch -> !branch.unconfirmed()).count() < 2) {
+            return "another writer, such as a cloned node, has stored backups that are not known to"
+                    + " continue the earlier ones";
+        }
+        return "another writer, such as a cloned node, has stored different data for this cluster";
     }
 
     static Optional<Condition> archiveMismatch(ClusterFacts facts) {

@@ -11,7 +11,7 @@ import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.app.status.model.RemediationStatus;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.status.CurrentLineage;
+import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.status.StoreInventory;
 import dev.quorate.backup.store.StoreProtection;
 import dev.quorate.certs.CertificateStatus.Usable;

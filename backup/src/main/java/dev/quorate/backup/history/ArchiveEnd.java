@@ -1,4 +1,4 @@
-package dev.quorate.backup.status;
+package dev.quorate.backup.history;
 
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;

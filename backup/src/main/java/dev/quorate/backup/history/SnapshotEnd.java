@@ -1,11 +1,9 @@
-package dev.quorate.backup.capture;
+package dev.quorate.backup.history;
 
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.EntryCursor;
-import dev.quorate.manager.state.StateRecord;
-import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -21,13 +19,8 @@ import java.util.zip.CRC32C;
 /// @param firstRevision the first revision for which `puts` is complete
 /// @param puts the CRC-32C of each put from that revision on
 record SnapshotEnd(
-        int format,
-        String lineage,
-        long revision,
-        long raftIndex,
-        long firstRevision,
-        List<Long> puts) {
-    private static final int FORMAT = 1;
+        String lineage, long revision, long raftIndex, long firstRevision, List<Long> puts) {
+
     private static final int PUTS_MAX = 1000;
 
     static SnapshotEnd of(LineageId lineage, SnapshotFile file) throws IOException {
@@ -45,7 +38,6 @@ record SnapshotEnd(
             }
         }
         return new SnapshotEnd(
-                FORMAT,
                 lineage.text(),
                 revision,
                 state.consistentIndex(),
@@ -79,9 +71,5 @@ record SnapshotEnd(
         var checksum = new CRC32C();
         checksum.update(put.encodedKeyValue());
         return checksum.getValue();
-    }
-
-    static StateRecord<SnapshotEnd> file(StoredClusterState state) {
-        return state.record("snapshot-end.json", SnapshotEnd.class);
     }
 }

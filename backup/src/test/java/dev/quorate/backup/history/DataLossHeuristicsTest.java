@@ -1,8 +1,7 @@
-package dev.quorate.backup.capture;
+package dev.quorate.backup.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.backup.capture.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
@@ -10,9 +9,9 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;
@@ -38,9 +37,8 @@ public class DataLossHeuristicsTest {
 
     private Backup take(Duration at, long revision, long keys, long archived) {
         var figures = new SnapshotStats(START.plus(at), revision, keys);
-        var noMembers = new ClusterView(figures.takenAt(), Optional.empty(), List.of());
-        var suspicions =
-                DataLossHeuristics.of(figures, taken, archived, KEY.verifyingKey(), noMembers);
+
+        var suspicions = DataLossHeuristics.of(figures, taken, archived, KEY.verifyingKey());
         var backup =
                 new Backup(
                         manifest(figures, suspicions),
@@ -116,27 +114,5 @@ public class DataLossHeuristicsTest {
                 .map(Suspicion::message)
                 .containsExactly("the revision dropped from 1000 (archived) to 600");
         assertThat(take(Duration.ofHours(2), 1_000, 100, 1_000).manifest().suspect()).isFalse();
-    }
-
-    private static List<String> alarmed(String alarm) {
-        return DataLossHeuristics.of(
-                        new SnapshotStats(START, 1_000, 100),
-                        List.of(),
-                        0,
-                        KEY.verifyingKey(),
-                        HealthyClusterView.withErrors(alarm))
-                .stream()
-                .map(Suspicion::message)
-                .toList();
-    }
-
-    /// etcd 3.5 raises the alarm without a member ID.
-    @Test
-    void alarmWithoutMemberIdBlamesNoMember() {
-        assertThat(alarmed("alarm:CORRUPT "))
-                .containsExactly("etcd raised a CORRUPT alarm without naming a member");
-        assertThat(alarmed("memberID:3 alarm:CORRUPT "))
-                .containsExactly("etcd raised a CORRUPT alarm for member c-3");
-        assertThat(alarmed("memberID:3 alarm:NOSPACE ")).isEmpty();
     }
 }

@@ -1,12 +1,9 @@
-package dev.quorate.backup.capture;
+package dev.quorate.backup.history;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.certs.VerifyingKey;
-import dev.quorate.manager.observe.ClusterView;
-import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.spec.value.MemberId;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -15,10 +12,10 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
-/// Detects signs that a snapshot comes from a cluster that lost data. A suspect snapshot is stored,
-/// but never displaces earlier backups.
+/// The weakest rules of [ContinuityRules]: the signs in its revision and key count that a snapshot
+/// comes from a cluster that lost data. A suspect snapshot is stored, but never displaces earlier
+/// backups.
 public final class DataLossHeuristics {
     /// After this long, a lower key count is accepted as normal, because a real loss would have
     /// been noticed.
@@ -41,11 +38,7 @@ public final class DataLossHeuristics {
     /// @param archived the last revision of the lineage archived before the snapshot started, or 0
     /// @param trusted the key that must have signed an earlier backup
     static List<Suspicion> of(
-            SnapshotStats taken,
-            Collection<Backup> earlier,
-            long archived,
-            VerifyingKey trusted,
-            ClusterView view) {
+            SnapshotStats taken, Collection<Backup> earlier, long archived, VerifyingKey trusted) {
         var suspicions = new ArrayList<Suspicion>();
         if (taken.revision() < archived) {
             suspicions.add(
@@ -76,29 +69,7 @@ public final class DataLossHeuristics {
                                                         taken.keys(), then.keys(), before.id())));
                     }
                 });
-        var corrupt = corrupt(view);
-        if (corrupt.contains(MemberId.NONE)) {
-            suspicions.add(
-                    new Suspicion(
-                            Suspicion.Cause.CORRUPT_ALARM,
-                            "etcd raised a CORRUPT alarm without naming a member"));
-        }
-        view.members().stream()
-                .map(MemberView::member)
-                .filter(member -> corrupt.contains(member.id()))
-                .forEach(member ->
-                        suspicions.add(
-                                new Suspicion(
-                                        Suspicion.Cause.CORRUPT_ALARM,
-                                        "etcd raised a CORRUPT alarm for member "
-                                                + member.label())));
         return suspicions;
-    }
-
-    /// Returns the members with a CORRUPT alarm. Includes [MemberId#NONE] if etcd could not
-    /// identify the member.
-    static Set<MemberId> corrupt(ClusterView view) {
-        return view.alarms().getOrDefault("CORRUPT", Set.of());
     }
 
     static Optional<Manifest> newest(Collection<Backup> earlier, VerifyingKey trusted) {

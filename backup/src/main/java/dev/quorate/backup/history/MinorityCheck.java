@@ -1,4 +1,4 @@
-package dev.quorate.backup.capture;
+package dev.quorate.backup.history;
 
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.LineageManifest;

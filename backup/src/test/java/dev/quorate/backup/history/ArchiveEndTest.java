@@ -1,4 +1,4 @@
-package dev.quorate.backup.status;
+package dev.quorate.backup.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

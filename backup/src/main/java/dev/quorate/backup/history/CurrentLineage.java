@@ -1,0 +1,76 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.backup.format.LineageId;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/// The lineage of the last backup, which the [HistoryLedger] keeps to report when a cluster's
+/// history was replaced.
+///
+/// @param since the time of the first backup in this lineage
+/// @param previous the lineage before it; empty for the first one
+/// @param lost the end of a history that the cluster lost, until the operator restores it or
+///   accepts the loss
+/// @param unverified the last time that a snapshot could not be compared with the earlier backups
+public record CurrentLineage(
+        String lineage,
+        Instant since,
+        Optional<String> previous,
+        Optional<Point> lost,
+        Optional<Unverified> unverified) {
+    /// How long a replaced or unverified history is reported, so that it is still visible on the
+    /// next working day.
+    public static final Duration REPORTED = Duration.ofDays(3);
+
+    /// A revision in a lineage.
+    public record Point(String lineage, long revision) {
+        /// Returns whether a cluster has lost most of the history up to this point, as it does when
+        /// it starts empty. A revision of 1 cannot be required, because clients write at once.
+        public boolean lostAt(long current) {
+            return current <= revision / 2;
+        }
+
+        /// Returns the argument for `--to-revision`.
+        public String text() {
+            return lineage + "@" + revision;
+        }
+    }
+
+    /// @param revision the end of the earlier backups
+    /// @param archivedRevision the end of the archive, if etcd has compacted it
+    public record Unverified(long revision, Instant at, Optional<Long> archivedRevision) {
+        public String message() {
+            return "continuity after revision %d is unverified: the next backup could not be compared with that revision, as after a compaction or a takeover, so a rollback outside Quorate cannot be ruled out"
+                    .formatted(revision);
+        }
+    }
+
+    /// Returns the record of a lineage about which there is nothing to report.
+    static CurrentLineage begun(LineageId lineage, Instant since) {
+        return new CurrentLineage(
+                lineage.text(), since, Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    CurrentLineage with(Unverified doubt) {
+        return new CurrentLineage(lineage, since, previous, lost, Optional.of(doubt));
+    }
+
+    /// Returns the last failed comparison, if it is recent.
+    public Optional<Unverified> unverifiedAt(Instant now) {
+        return unverified.filter(last -> now.isBefore(last.at().plus(REPORTED)));
+    }
+
+    /// Describes why this lineage replaced the previous one, if it did.
+    public Optional<String> change() {
+        return previous.map(old ->
+                "the cluster was restored or re-created outside Quorate (%s); backups continue in lineage %s, and earlier data is in lineage %s"
+                        .formatted(
+                                old.startsWith(new LineageId(lineage).clusterId())
+                                        ? "its history no longer matches the backups"
+                                        : "its ID changed",
+                                lineage,
+                                old));
+    }
+}

@@ -1,0 +1,347 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.catalog.Suspicion;
+import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.DigestKey;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.history.HistoryEvidence.Comparison;
+import dev.quorate.backup.history.HistoryEvidence.Place;
+import dev.quorate.backup.log.ChangeLog;
+import dev.quorate.backup.log.LogCatalog.Entry;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.snapshot.SnapshotFile;
+import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.status.ArchiveWatermark;
+import dev.quorate.backup.status.ArchiverHeartbeat;
+import dev.quorate.backup.status.ArchiverStatus;
+import dev.quorate.backup.status.ChainKeys;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.observe.Membership;
+import dev.quorate.manager.spec.Capability;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Collects the [HistoryEvidence] for one snapshot. It decides nothing and writes nothing.
+///
+/// Create it before the snapshot is requested, because a recorded revision that the snapshot lacks
+/// counts as a difference.
+public final class EvidenceCollector {
+    private final HistoryLedger ledger;
+    private final ChangeLog log;
+    private final SigningKey key;
+    private final ChainKeys chains;
+    private final Situation situation;
+    private final Lineages lineages;
+    private final Catalog backups;
+    private final long archived;
+
+    /// Empty if the archiver compares the snapshot itself.
+    private final Optional<StoredHistory> stored;
+
+    /// What this manager has seen of its cluster. The store may lack it.
+    private final Set<RecordedState> ownStates = new LinkedHashSet<>();
+
+    /// What is known about a snapshot before it is requested.
+    ///
+    /// @param lineage see [HistoryLedger#lineage]
+    /// @param minority see [HistoryEvidence]
+    /// @param followsRollback see [HistoryEvidence]
+    /// @param watched whether an archiver follows the lineage, and will compare the snapshot
+    public record Situation(
+            LineageId lineage,
+            Lineages lineages,
+            boolean minority,
+            boolean followsRollback,
+            boolean watched,
+            ArchiverFindings findings) {
+
+        /// Returns the situation of a scheduled or requested backup.
+        public static Situation of(
+                Cluster cluster,
+                Membership serving,
+                HistoryLedger ledger,
+                BackupRepository repository,
+                Instant now)
+                throws IOException {
+            VerifyingKey trusted = cluster.pki().signer().verifyingKey();
+            String incarnation = cluster.record().incarnation();
+            Lineages lineages = repository.lineages(trusted);
+            LineageId lineage =
+                    ledger.lineage(
+                            lineages, LineageId.of(serving.clusterId(), incarnation), incarnation);
+            // The owner of an external cluster may restore it, or empty a member, at any time.
+            boolean ownerMayRestore = !cluster.can(Capability.GUARD_HISTORY);
+            boolean minority =
+                    ownerMayRestore
+                            && new MinorityCheck(repository.clusterManifest(trusted), lineages)
+                                    .isMinority(serving, lineage, incarnation);
+            boolean streaming =
+                    ArchiverHeartbeat.read(cluster.state())
+                            .filter(beat ->
+                                    beat.lineage().equals(lineage.text()) && beat.running(now))
+                            .filter(beat ->
+                                    beat.state().equals(ArchiverStatus.State.STREAMING.text()))
+                            .isPresent();
+            boolean watched = streaming && !minority && !lineages.minority(lineage);
+            return new Situation(
+                    lineage, lineages, minority, ownerMayRestore, watched, ArchiverFindings.NONE);
+        }
+
+        /// Returns the situation of a snapshot that the archiver has requested.
+        public Situation forArchiver(ArchiverFindings found) {
+            return new Situation(lineage, lineages, minority, true, false, found);
+        }
+    }
+
+    /// Reads the state and the store.
+    public EvidenceCollector(
+            HistoryLedger ledger,
+            BackupRepository repository,
+            SigningKey key,
+            ChainKeys chains,
+            Situation situation)
+            throws IOException {
+        this.ledger = ledger;
+        this.log = repository.log(key.verifyingKey());
+        this.key = key;
+        this.chains = chains;
+        this.situation = situation;
+
+        // A running archiver advances the watermark, which must not be ahead of the listing.
+        Optional<ArchiveWatermark> watermark = ArchiveWatermark.read(ledger.state());
+        LineageId lineage = situation.lineage();
+        long inStore;
+        if (situation.watched()) {
+            stored = Optional.empty();
+            lineages = situation.lineages();
+            inStore = log.newest(lineage).map(Entry::last).orElse(0L);
+            backups = repository.catalog();
+        } else {
+            var history = StoredHistory.read(repository, log, key.verifyingKey());
+            stored = Optional.of(history);
+            lineages = history.lineages();
+            inStore =
+                    history.log().segments(lineage).stream().mapToLong(Entry::last).max().orElse(0);
+            backups = history.backups();
+        }
+
+        long uploaded = 0;
+        if (watermark.isPresent()) {
+            ArchiveWatermark mark = watermark.get();
+            ownStates.add(
+                    RecordedState.ofArchive(
+                            mark.lineageId(), mark.revision(), PublishedDigest.NONE));
+            uploaded = mark.lineageId().equals(lineage) ? mark.revision() : 0;
+        }
+        archived = Math.max(uploaded, inStore);
+        for (LineageId candidate : candidates()) {
+            ownStates.addAll(ledger.snapshots(candidate));
+            if (stored.isPresent()) {
+                Set<RecordedState> listed = Set.copyOf(stored.get().states(candidate));
+                ledger.snapshotsInAnyStore(candidate).stream()
+                        .filter(listed::contains)
+                        .forEach(ownStates::add);
+            }
+        }
+        situation.findings().position().ifPresent(ownStates::add);
+    }
+
+    public Situation situation() {
+        return situation;
+    }
+
+    /// Returns the backups that existed before the snapshot.
+    public List<Backup> earlier() {
+        return backups.backups();
+    }
+
+    /// Returns the last archived revision of this manager's lineage, or 0.
+    public long archivedRevision() {
+        return archived;
+    }
+
+    /// Returns the listing from before the snapshot; empty if the archiver compares the snapshot.
+    Optional<StoredHistory> stored() {
+        return stored;
+    }
+
+    /// Returns this manager's lineage, and the open ones that rollbacks and forks link to it.
+    private Set<LineageId> candidates() {
+        LineageId own = situation.lineage();
+        var related = new TreeSet<>(lineages.ancestry(own));
+        lineages.manifests().stream()
+                .map(LineageManifest::lineage)
+                .filter(other -> lineages.related(own, other))
+                .forEach(related::add);
+        related.removeIf(
+                other -> !other.clusterId().equals(own.clusterId()) || lineages.closed(other));
+        related.add(own);
+        return related;
+    }
+
+    /// Compares a verified snapshot with the recorded states.
+    ///
+    /// @param fromMembers see [HistoryEvidence]
+    public HistoryEvidence collect(
+            SnapshotFile file, SnapshotReport report, Instant takenAt, List<Suspicion> fromMembers)
+            throws IOException {
+        List<Branch> undecided = List.of();
+        List<Comparison> comparisons = List.of();
+        if (stored.isPresent()) {
+            undecided =
+                    Branches.of(stored.get())
+                            .withUnrecorded(new UnrecordedForks(log, this::scratch))
+                            .undecidedWith(situation.lineage());
+            comparisons = compare(stored.get(), undecided, file, report);
+        }
+        var stats = new DataLossHeuristics.SnapshotStats(takenAt, report.revision(), report.keys());
+        var sizes = new HistoryEvidence.Sizes(stats, earlier(), archived, key.verifyingKey());
+        return new HistoryEvidence(
+                situation.lineage(),
+                lineages,
+                undecided,
+                comparisons,
+                situation.minority(),
+                situation.followsRollback(),
+                fromMembers,
+                Optional.of(sizes));
+    }
+
+    private List<Comparison> compare(
+            StoredHistory history, List<Branch> undecided, SnapshotFile file, SnapshotReport report)
+            throws IOException {
+        Map<RecordedState, Place> places = places(history, undecided);
+        places.keySet()
+                .removeIf(state -> history.refuted(state) && state.revision() <= report.revision());
+        Map<RecordedState, Agreement> byDigest =
+                SnapshotDigests.compare(
+                        file,
+                        OptionalLong.of(report.keyspaceDigest()),
+                        places.keySet(),
+                        new DigestKey(key));
+
+        var byLastWrites = new HashMap<RecordedState, Agreement>();
+        List<RecordedState> ownSnapshots = ledger.snapshots(situation.lineage());
+        Optional<SnapshotEnd> lastEnd = ledger.lastEnd(situation.lineage());
+        if (lastEnd.isPresent()) {
+            for (RecordedState snapshot : ownSnapshots) {
+                if (snapshot.revision() == lastEnd.get().revision()) {
+                    byLastWrites.put(snapshot, lastEnd.get().compare(file));
+                }
+            }
+        }
+        for (Entry end : endsToDownload(history, undecided, byDigest, report.revision())) {
+            byLastWrites.put(RecordedState.of(end.segment()), compareLastEvents(end, file, report));
+        }
+
+        var comparisons = new ArrayList<Comparison>();
+        places.forEach((state, place) ->
+                comparisons.add(
+                        new Comparison(
+                                state,
+                                ownStates.contains(state),
+                                place,
+                                byDigest.getOrDefault(state, Agreement.NOT_COMPARABLE),
+                                byWatch(state),
+                                byLastWrites.getOrDefault(state, Agreement.NOT_COMPARABLE))));
+        return comparisons;
+    }
+
+    /// Returns the states to compare, and where the store has each.
+    private Map<RecordedState, Place> places(StoredHistory history, List<Branch> undecided) {
+        Set<LineageId> candidates = candidates();
+        var places = new LinkedHashMap<RecordedState, Place>();
+        situation.findings().contradicted().forEach(state -> places.put(state, Place.NOT_STORED));
+        ownStates.stream()
+                .filter(state -> candidates.contains(state.lineage()))
+                .forEach(state -> places.put(state, Place.NOT_STORED));
+        undecided.forEach(branch -> places.put(branch.end(), Place.STORED));
+        for (LineageId lineage : candidates) {
+            history.states(lineage).forEach(state -> places.put(state, Place.STORED));
+            for (Entry end : history.log().ends(lineage)) {
+                places.replace(RecordedState.of(end.segment()), Place.CHAIN_END);
+            }
+        }
+        return places;
+    }
+
+    private Agreement byWatch(RecordedState state) {
+        if (situation.findings().contradicted().contains(state)) {
+            return Agreement.DIFFERENT;
+        }
+        boolean followed = situation.findings().position().equals(Optional.of(state));
+        return followed ? Agreement.EQUAL : Agreement.NOT_COMPARABLE;
+    }
+
+    /// Returns the segments whose last events can change the verdict: the ends that differ, and the
+    /// newest ends whose digests are not comparable.
+    private Set<Entry> endsToDownload(
+            StoredHistory history,
+            List<Branch> undecided,
+            Map<RecordedState, Agreement> byDigest,
+            long revision) {
+        LineageId own = situation.lineage();
+        var newest = new HashSet<>(undecided.stream().map(Branch::end).toList());
+        history.log().ends(own).stream()
+                .max(Comparator.comparingLong(Entry::last))
+                .ifPresent(end -> newest.add(RecordedState.of(end.segment())));
+
+        var ends = new LinkedHashSet<Entry>();
+        for (LineageId lineage : candidates()) {
+            // After a minority, the manager may return to another lineage.
+            boolean mayBeHome = lineage.equals(own) || lineages.minority(own);
+            for (Entry end : history.log().ends(lineage)) {
+                var state = RecordedState.of(end.segment());
+                Agreement result = byDigest.get(state);
+                boolean differs = result == Agreement.DIFFERENT && end.last() <= revision;
+                boolean hidden =
+                        result == Agreement.NOT_COMPARABLE
+                                && byWatch(state) == Agreement.NOT_COMPARABLE;
+                if ((differs && mayBeHome) || (hidden && newest.contains(state))) {
+                    ends.add(end);
+                }
+            }
+        }
+        return ends;
+    }
+
+    private Agreement compareLastEvents(Entry segment, SnapshotFile file, SnapshotReport report)
+            throws IOException {
+        Optional<ArchiveEnd> end =
+                ArchiveEnd.of(log, segment, chains.likely(segment.lineage()), scratch().newFile());
+        if (end.isEmpty()) {
+            return Agreement.NOT_COMPARABLE;
+        }
+        if (end.get().confirmedBy(file)) {
+            return Agreement.EQUAL;
+        }
+        return end.get().contradictedBy(file, report)
+                ? Agreement.DIFFERENT
+                : Agreement.NOT_COMPARABLE;
+    }
+
+    private ScratchDirectory scratch() throws IOException {
+        return ScratchDirectory.at(ledger.state().scratch());
+    }
+}

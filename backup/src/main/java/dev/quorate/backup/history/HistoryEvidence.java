@@ -1,0 +1,161 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
+import dev.quorate.backup.format.Agreement;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.certs.VerifyingKey;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Everything that [ContinuityRules] may know about some data of a cluster: a new snapshot, a
+/// member that the archiver is about to watch, or the changes that it has received.
+///
+/// @param lineage the lineage that this manager has written to so far
+/// @param undecided the branches of an undecided fork of that lineage
+/// @param minority whether at most half of the known members serve the data
+/// @param followsRollback whether a rollback opens a lineage instead of making a snapshot suspect
+/// @param fromMembers what the members' HashKV and alarms say against the data
+/// @param sizes present for a snapshot
+public record HistoryEvidence(
+        LineageId lineage,
+        Lineages lineages,
+        List<Branch> undecided,
+        List<Comparison> comparisons,
+        boolean minority,
+        boolean followsRollback,
+        List<Suspicion> fromMembers,
+        Optional<Sizes> sizes) {
+
+    public HistoryEvidence {
+        undecided = List.copyOf(undecided);
+        comparisons = List.copyOf(comparisons);
+        fromMembers = List.copyOf(fromMembers);
+    }
+
+    /// Says where the store has a recorded state.
+    public enum Place {
+        /// Only this manager's state or its archiver has it.
+        NOT_STORED,
+        STORED,
+        /// It is the end of a segment that no other segment continues.
+        CHAIN_END
+    }
+
+    /// The results of comparing the data with one recorded state, strongest first.
+    ///
+    /// @param own whether this manager has seen the state in its own cluster
+    /// @param byDigest by the keyspace digest, which a compaction makes incomparable
+    /// @param byWatch equal if the archiver has followed the cluster through the state without a
+    ///   break, and different if it has found other data there
+    /// @param byLastWrites by the last writes before the state, which may outlast a compaction; see
+    ///   [ArchiveEnd] and [SnapshotEnd]
+    public record Comparison(
+            RecordedState state,
+            boolean own,
+            Place place,
+            Agreement byDigest,
+            Agreement byWatch,
+            Agreement byLastWrites) {
+
+        /// Returns a comparison of keyspace digests alone.
+        public static Comparison ofDigests(
+                RecordedState state, boolean own, Place place, Agreement result) {
+            return new Comparison(
+                    state, own, place, result, Agreement.NOT_COMPARABLE, Agreement.NOT_COMPARABLE);
+        }
+    }
+
+    /// The revision and key count of a snapshot, and what was stored before it.
+    ///
+    /// @param earlier the backups of all lineages
+    /// @param archived the last archived revision of this manager's lineage, or 0
+    /// @param trusted the key that must have signed an earlier backup
+    public record Sizes(
+            DataLossHeuristics.SnapshotStats snapshot,
+            List<Backup> earlier,
+            long archived,
+            VerifyingKey trusted) {
+
+        public Sizes {
+            earlier = List.copyOf(earlier);
+        }
+
+        List<Backup> earlierIn(LineageId lineage) {
+            return earlier.stream().filter(backup -> backup.lineage().equals(lineage)).toList();
+        }
+
+        /// Returns the highest revision that this manager's lineage is known to have reached.
+        long lastRevision(LineageId own) {
+            Optional<Manifest> newest = DataLossHeuristics.newest(earlierIn(own), trusted);
+            return Math.max(archived, newest.map(Manifest::revision).orElse(0L));
+        }
+    }
+
+    /// Returns the evidence of an archiver that compares a member with its chain and its snapshots.
+    public static HistoryEvidence ofMember(
+            LineageId lineage, Map<RecordedState, Agreement> results) {
+        var comparisons = new ArrayList<Comparison>();
+        results.forEach((state, result) ->
+                comparisons.add(Comparison.ofDigests(state, true, Place.NOT_STORED, result)));
+        return ofArchiver(lineage, Lineages.NONE, comparisons);
+    }
+
+    /// Returns the evidence of an archiver that compares its chain with one of this manager's
+    /// snapshots. Its watch is intact, so both are of one history.
+    public static HistoryEvidence ofOwnSnapshot(RecordedState snapshot, Agreement result) {
+        var archived =
+                RecordedState.ofArchive(
+                        snapshot.lineage(), snapshot.revision(), PublishedDigest.NONE);
+        var comparison = Comparison.ofDigests(archived, true, Place.STORED, result);
+        return ofArchiver(snapshot.lineage(), Lineages.NONE, List.of(comparison));
+    }
+
+    /// Returns the evidence of an archiver that compares its chain with other writers' objects.
+    ///
+    /// @param received the last revision that its intact watch has delivered
+    public static HistoryEvidence ofOtherWriters(
+            LineageId lineage,
+            Lineages lineages,
+            long received,
+            Map<RecordedState, Agreement> results) {
+        var position = RecordedState.ofArchive(lineage, received, PublishedDigest.NONE);
+        var comparisons = new ArrayList<Comparison>();
+        comparisons.add(Comparison.ofDigests(position, true, Place.NOT_STORED, Agreement.EQUAL));
+        // The chain has yet to reach the states that it cannot compare, or has passed them.
+        results.forEach((state, result) -> {
+            if (result != Agreement.NOT_COMPARABLE) {
+                comparisons.add(Comparison.ofDigests(state, false, Place.CHAIN_END, result));
+            }
+        });
+        return ofArchiver(lineage, lineages, comparisons);
+    }
+
+    private static HistoryEvidence ofArchiver(
+            LineageId lineage, Lineages lineages, List<Comparison> comparisons) {
+        return new HistoryEvidence(
+                lineage,
+                lineages,
+                List.of(),
+                comparisons,
+                false,
+                true,
+                List.of(),
+                Optional.empty());
+    }
+
+    /// Returns the states whose digests differ from the data, by revision.
+    public List<RecordedState> differing() {
+        return comparisons.stream()
+                .filter(comparison -> comparison.byDigest() == Agreement.DIFFERENT)
+                .map(Comparison::state)
+                .sorted(RecordedState.BY_REVISION)
+                .toList();
+    }
+}

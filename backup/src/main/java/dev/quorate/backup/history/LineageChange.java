@@ -1,0 +1,112 @@
+package dev.quorate.backup.history;
+
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.Capability;
+import dev.quorate.manager.state.ClusterRecord;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// What it means for the operator that a backup is in another lineage than the one before it.
+///
+/// @param next the record that replaces the previous lineage's
+/// @param message empty after a restore by Quorate
+record LineageChange(CurrentLineage next, Optional<String> message) {
+
+    static LineageChange read(
+            Cluster cluster, BackupRepository repository, CurrentLineage previous, Manifest backup)
+            throws IOException {
+        VerifyingKey trusted = cluster.pki().signer().verifyingKey();
+        Lineages lineages = repository.lineages(trusted);
+        var from = new LineageId(previous.lineage());
+        LineageId to = backup.lineage();
+
+        Optional<String> branching = describeBranching(lineages, from, to);
+        if (branching.isPresent() || restoredInPlace(cluster, lineages, from, to)) {
+            return new LineageChange(CurrentLineage.begun(to, backup.takenAt()), branching);
+        }
+
+        var ends = new ArrayList<CurrentLineage.Point>();
+        previous.lost().ifPresent(ends::add);
+        if (!cluster.can(Capability.GUARD_HISTORY)) {
+            ends.add(
+                    new CurrentLineage.Point(from.text(), lastRevision(repository, from, trusted)));
+        }
+        var next =
+                new CurrentLineage(
+                        to.text(),
+                        backup.takenAt(),
+                        Optional.of(from.text()),
+                        ends.stream().filter(end -> end.lostAt(backup.revision())).findFirst(),
+                        Optional.empty());
+        return new LineageChange(next, next.change());
+    }
+
+    /// Describes a change of the lineage that does not mean that the cluster has lost its history.
+    private static Optional<String> describeBranching(
+            Lineages lineages, LineageId from, LineageId to) {
+        if (lineages.minority(to)) {
+            return Optional.of(
+                    "a minority of the members serves data that does not continue the backups; it is backed up in lineage %s, which --latest does not use"
+                            .formatted(to));
+        }
+        if (lineages.minority(from) && lineages.ancestry(from).contains(to)) {
+            return Optional.of(
+                    "the original cluster is serving again; backups continue in lineage " + to);
+        }
+        if (lineages.unconfirmed(to)) {
+            return Optional.of(
+                    "the store has backups of several writers, and it is unknown which of them this cluster continues; backups from here continue in lineage %s, which has no past"
+                            .formatted(to));
+        }
+        if (lineages.unconfirmed(from) && lineages.ancestry(from).contains(to)) {
+            return Optional.of(
+                    "the cluster's data has confirmed lineage %s; backups continue there"
+                            .formatted(to));
+        }
+        if (lineages.forked(to)) {
+            return Optional.of(
+                    "another writer has stored different data for this cluster; backups from here"
+                            + " continue in lineage "
+                            + to);
+        }
+        return Optional.empty();
+    }
+
+    /// The restore of an external cluster may have been run from another state directory.
+    private static boolean restoredInPlace(
+            Cluster cluster, Lineages lineages, LineageId from, LineageId to) throws IOException {
+        ClusterRecord record = cluster.record();
+        String incarnation = record.incarnation();
+        if (record.inPlace().isPresent() && to.isOf(incarnation) && !from.isOf(incarnation)) {
+            return true;
+        }
+        String before = lineages.manifest(from).map(LineageManifest::token).orElse(incarnation);
+        return !cluster.can(Capability.GUARD_HISTORY)
+                && lineages.manifest(to)
+                        .filter(now -> now.first() && now.replaces(before))
+                        .isPresent();
+    }
+
+    private static long lastRevision(
+            BackupRepository repository, LineageId lineage, VerifyingKey trusted)
+            throws IOException {
+        List<Backup> backups =
+                repository.catalog().backups().stream()
+                        .filter(backup -> backup.lineage().equals(lineage))
+                        .toList();
+        return Math.max(
+                DataLossHeuristics.newest(backups, trusted).map(Manifest::revision).orElse(0L),
+                repository.log(trusted).newest(lineage).map(LogCatalog.Entry::last).orElse(0L));
+    }
+}
