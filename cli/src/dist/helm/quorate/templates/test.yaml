@@ -30,6 +30,7 @@ spec:
           {{- else }}
           # Only an archiver could confirm a snapshot of this second writer, so the snapshot stays in this pod.
           quorate backup list -c {{ include "quorate.cluster" . }} >/dev/null
+          mkdir -m 700 /var/lib/quorate/test
           exec quorate backup now -c {{ include "quorate.cluster" . }} --store file:///var/lib/quorate/test
           {{- end }}
       env: {{ toJson .Values.extraEnv }}
