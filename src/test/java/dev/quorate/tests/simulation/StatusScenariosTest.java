@@ -539,7 +539,7 @@ class StatusScenariosTest {
                 BackupRepository.open(store, "prod")
                         .log(key.verifyingKey())
                         .record(
-                                new Gap(lineage, 2, 5, "compacted", story.deployment.site.now()),
+                                Gap.ofLoss(lineage, 2, 5, "compacted", story.deployment.site.now()),
                                 key);
             }
 

@@ -127,7 +127,7 @@ final class LeftoverSegments {
                 })
                 .map(local -> local.first() - 1)
                 .filter(before -> before > 0)
-                .map(before -> new Gap(lineage, before, before, Gap.PREVIOUS_STORE, now));
+                .map(before -> Gap.ofPreviousStore(lineage, before, before, now));
     }
 
     private void add(LocalSegment next) {

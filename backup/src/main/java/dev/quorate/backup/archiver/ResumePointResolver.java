@@ -447,7 +447,7 @@ final class ResumePointResolver {
             throws IOException, InterruptedException {
         if (lastRestorable > 0 && base.compactRevision() - 1 > lastRestorable) {
             var gap =
-                    new Gap(
+                    Gap.ofLoss(
                             lineage,
                             lastRestorable + 1,
                             base.compactRevision() - 1,

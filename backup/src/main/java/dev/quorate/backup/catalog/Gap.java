@@ -10,19 +10,23 @@ import java.time.Instant;
 ///
 /// @param first the first missing revision
 /// @param last the last missing revision
+/// @param reason the cause in words, for the operator; no behavior depends on its wording
 @Versioned(format = 1)
-public record Gap(LineageId lineage, long first, long last, String reason, Instant recordedAt) {
-    /// The reason for revisions that retention deleted. The text is part of the repository format.
-    public static final String RETENTION = "removed by the retention policy";
+public record Gap(
+        LineageId lineage, long first, long last, Kind kind, String reason, Instant recordedAt) {
 
-    /// The reason for the revision just before the first segment after a change of store, and for
-    /// revisions that were pruned before they were copied. The text is part of the repository
-    /// format.
-    public static final String PREVIOUS_STORE = "archived only to another backup store";
-
-    /// The start of the reason for revisions that are archived, but may be wrong. The text is part
-    /// of the repository format.
-    private static final String MISMATCH = "the archive differs from a snapshot";
+    /// The names are part of the repository format.
+    public enum Kind {
+        /// The changes were not archived, or are no longer in the store.
+        LOST,
+        /// The changes are archived, but a snapshot has contradicted them.
+        MISMATCH,
+        /// Retention has deleted the changes.
+        RETENTION,
+        /// The revision just before the first segment after a change of store, or revisions that
+        /// were pruned before they were copied.
+        PREVIOUS_STORE
+    }
 
     public Gap {
         if (first < 1 || last < first) {
@@ -31,18 +35,37 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
         }
     }
 
+    public static Gap ofLoss(LineageId lineage, long first, long last, String reason, Instant now) {
+        return new Gap(lineage, first, last, Kind.LOST, reason, now);
+    }
+
+    /// Returns the record that retention has deleted the changes up to a revision.
+    public static Gap ofRetention(LineageId lineage, long last, Instant now) {
+        return new Gap(lineage, 1, last, Kind.RETENTION, "removed by the retention policy", now);
+    }
+
+    public static Gap ofPreviousStore(LineageId lineage, long first, long last, Instant now) {
+        return new Gap(
+                lineage,
+                first,
+                last,
+                Kind.PREVIOUS_STORE,
+                "archived only to another backup store",
+                now);
+    }
+
     /// Returns the record of archived revisions that a snapshot has contradicted.
     ///
     /// @param differing a revision at which the keyspace digests differ
     public static Gap ofMismatch(
             LineageId lineage, long first, long last, long differing, Instant now) {
-        return new Gap(
-                lineage, first, last, "%s at revision %d".formatted(MISMATCH, differing), now);
+        String reason = "the archive differs from a snapshot at revision " + differing;
+        return new Gap(lineage, first, last, Kind.MISMATCH, reason, now);
     }
 
     /// Returns whether the revisions are archived, but a snapshot has contradicted them.
     public boolean mismatch() {
-        return reason.startsWith(MISMATCH);
+        return kind == Kind.MISMATCH;
     }
 
     /// Returns whether the gap has any of the revisions `from` to `to`, inclusive.
@@ -52,7 +75,7 @@ public record Gap(LineageId lineage, long first, long last, String reason, Insta
 
     /// Returns whether the gap is expected and needs no warning.
     public boolean intended() {
-        return reason.equals(RETENTION) || reason.equals(PREVIOUS_STORE);
+        return kind == Kind.RETENTION || kind == Kind.PREVIOUS_STORE;
     }
 
     private boolean covers(Gap other) {

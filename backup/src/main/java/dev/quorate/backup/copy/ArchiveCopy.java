@@ -69,7 +69,7 @@ final class ArchiveCopy {
                 continue;
             }
             if (stored.isPresent()
-                    && Gap.RETENTION.equals(stored.get().json().fields().get("reason"))) {
+                    && Gap.Kind.RETENTION.name().equals(stored.get().json().fields().get("kind"))) {
                 var gap = stored.get().as(Gap.class);
                 targetPruned.merge(gap.lineage(), gap.last(), Math::max);
             }
@@ -155,7 +155,7 @@ final class ArchiveCopy {
         }
         var gap = document.as(Gap.class);
         CopyPass.requireName(layout.gap(gap).equals(key));
-        if (gap.reason().equals(Gap.RETENTION)) {
+        if (gap.kind() == Gap.Kind.RETENTION) {
             sourcePruned.merge(gap.lineage(), gap.last(), Math::max);
         } else if (!pass.has(key) && gap.last() > targetPruned.getOrDefault(gap.lineage(), 0L)) {
             pass.write(key, document);
@@ -263,13 +263,7 @@ final class ArchiveCopy {
             unexplainedStart = true;
             return;
         }
-        var gap =
-                new Gap(
-                        segment.lineage(),
-                        first,
-                        pruned,
-                        Gap.PREVIOUS_STORE,
-                        context.clock().instant());
+        var gap = Gap.ofPreviousStore(segment.lineage(), first, pruned, context.clock().instant());
         if (!pass.has(layout.gap(gap))) {
             var bytes = SignedJson.write(gap, context.signer().get());
             pass.write(layout.gap(gap), new CopyPass.Document(SignedJson.read(bytes)));

@@ -384,7 +384,7 @@ public record LogCatalog(
     /// Returns whether the revisions before a run were archived to another store.
     public boolean continuesAnotherStore(Run run) {
         return gaps.stream()
-                .anyMatch(gap -> endsAt(run, gap) && gap.reason().equals(Gap.PREVIOUS_STORE));
+                .anyMatch(gap -> endsAt(run, gap) && gap.kind() == Gap.Kind.PREVIOUS_STORE);
     }
 
     private static boolean endsAt(Run run, Gap gap) {

@@ -39,14 +39,15 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
     }
 
     /// @param reasons the recorded reasons; if empty, objects were lost or deleted without a record
-    public record MissingRange(LineageId lineage, long first, long last, List<String> reasons) {
+    /// @param intended whether retention removed these revisions, regardless of other reasons
+    public record MissingRange(
+            LineageId lineage, long first, long last, List<String> reasons, boolean intended) {
         public MissingRange {
             reasons = List.copyOf(reasons);
         }
 
-        /// Returns whether retention removed these revisions, regardless of other reasons.
-        public boolean intended() {
-            return reasons.contains(Gap.RETENTION);
+        public MissingRange(LineageId lineage, long first, long last, List<String> reasons) {
+            this(lineage, first, last, reasons, false);
         }
     }
 
@@ -129,7 +130,10 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
         gaps.forEach(gap -> starts.addAll(List.of(gap.first(), gap.last() + 1)));
         var missing = new ArrayList<MissingRange>();
         for (long start : starts.subSet(first, last + 1)) {
-            var reasons = reasons(lineage, start, gaps);
+            List<Gap> recorded =
+                    gaps.stream().filter(gap -> gap.overlaps(lineage, start, start)).toList();
+            var reasons = recorded.stream().map(Gap::reason).distinct().toList();
+            boolean intended = recorded.stream().anyMatch(gap -> gap.kind() == Gap.Kind.RETENTION);
             long from = start;
             if (!missing.isEmpty() && missing.getLast().reasons().equals(reasons)) {
                 from = missing.removeLast().first();
@@ -140,20 +144,10 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
                             lineage,
                             from,
                             next == null ? last : Math.min(last, next - 1),
-                            reasons));
+                            reasons,
+                            intended));
         }
         return missing;
-    }
-
-    private static List<String> reasons(LineageId lineage, long revision, List<Gap> gaps) {
-        return gaps.stream()
-                .filter(gap ->
-                        gap.lineage().equals(lineage)
-                                && gap.first() <= revision
-                                && revision <= gap.last())
-                .map(Gap::reason)
-                .distinct()
-                .toList();
     }
 
     /// Returns the revisions that are in this window but not in the other.

@@ -467,7 +467,7 @@ public final class Pruner {
                 plan.log().lineages().stream()
                         .map(SegmentRetentionPlan.OfLineage::lineage)
                         .collect(Collectors.toSet());
-        plan.before().lostIn(plan.after(), Gap.RETENTION).stream()
+        plan.before().lostIn(plan.after(), "").stream()
                 .filter(lost -> archived.contains(lost.lineage()))
                 .forEach(lost -> last.merge(lost.lineage(), lost.last(), Math::max));
         // Include changes that were reachable only from a removed, ineligible snapshot. They were
@@ -482,8 +482,7 @@ public final class Pruner {
         for (var lost : last.entrySet()) {
             before.pass();
             log.recordRemoved(
-                    new Gap(lost.getKey(), 1, lost.getValue(), Gap.RETENTION, clock.instant()),
-                    key);
+                    Gap.ofRetention(lost.getKey(), lost.getValue(), clock.instant()), key);
         }
     }
 

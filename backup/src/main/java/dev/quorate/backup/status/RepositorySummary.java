@@ -2,7 +2,6 @@ package dev.quorate.backup.status;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
-import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
@@ -62,14 +61,12 @@ public record RepositorySummary(
             String id, long revision, Instant takenAt, String level, Instant verifiedAt) {}
 
     /// A range of revisions that cannot be restored, although older ones can.
-    public record MissingRange(long firstRevision, long lastRevision, List<String> reasons) {
+    ///
+    /// @param intended whether retention removed these revisions, regardless of other reasons
+    public record MissingRange(
+            long firstRevision, long lastRevision, List<String> reasons, boolean intended) {
         public MissingRange {
             reasons = List.copyOf(reasons);
-        }
-
-        /// Returns whether retention removed these revisions, regardless of other reasons.
-        public boolean intended() {
-            return reasons.contains(Gap.RETENTION);
         }
     }
 
@@ -204,7 +201,10 @@ public record RepositorySummary(
                                         .filter(hole -> hole.lineage().equals(range.lineage()))
                                         .map(hole ->
                                                 new MissingRange(
-                                                        hole.first(), hole.last(), hole.reasons()))
+                                                        hole.first(),
+                                                        hole.last(),
+                                                        hole.reasons(),
+                                                        hole.intended()))
                                         .toList()));
     }
 

@@ -166,8 +166,8 @@ class RepositoryCheckTest {
 
     @Test
     void rewritesUnreadableGapRecord() throws Exception {
-        var before = new Gap(StoredCluster.LINEAGE, 5, 9, "compacted", NOON);
-        var now = new Gap(StoredCluster.LINEAGE, 5, 9, "compacted", NOON.plusSeconds(60));
+        var before = Gap.ofLoss(StoredCluster.LINEAGE, 5, 9, "compacted", NOON);
+        var now = Gap.ofLoss(StoredCluster.LINEAGE, 5, 9, "compacted", NOON.plusSeconds(60));
         stored.log.record(before, stored.key);
         var name = new RepositoryLayout(GoldenBackup.CLUSTER).gap(before).text();
         var lost = FaultyObjectStore.unreadable(stored.store, name, 0);

@@ -238,7 +238,7 @@ class RepositoryCopyTest {
         escrow("keys", 1, 1);
         source.backups.hold(base, "", source.key);
         record(source.backups, base, VerificationLevel.HASHKV, true, 2000);
-        source.log.record(new Gap(LINEAGE, 900, 901, "compacted", NOON), source.key);
+        source.log.record(Gap.ofLoss(LINEAGE, 900, 901, "compacted", NOON), source.key);
 
         var crashes = 0;
         for (var done = false; !done; crashes++) {
@@ -264,7 +264,7 @@ class RepositoryCopyTest {
         var attacker = SigningKey.create();
         var forged = source.snapshot(NOON.plusSeconds(2000), attacker);
         source.segments(segments.getLast().end(), 1, attacker);
-        source.log.record(new Gap(LINEAGE, 1, 999, "forged", NOON), attacker);
+        source.log.record(Gap.ofLoss(LINEAGE, 1, 999, "forged", NOON), attacker);
         plant(
                 LAYOUT.clusterManifest(),
                 SignedJson.write(GoldenBackup.clusterManifest("uid"), attacker));
@@ -431,8 +431,8 @@ class RepositoryCopyTest {
 
         assertThat(pruned.backups()).hasSize(1);
         assertThat(source.log.catalog().gaps())
-                .extracting(Gap::reason)
-                .containsExactly(Gap.RETENTION);
+                .extracting(Gap::kind)
+                .containsExactly(Gap.Kind.RETENTION);
         assertThat(content(target)).isEqualTo(copied);
     }
 
@@ -444,8 +444,8 @@ class RepositoryCopyTest {
         var _ = copy();
 
         assertThat(log().catalog().gaps())
-                .extracting(Gap::reason)
-                .containsExactly(Gap.PREVIOUS_STORE);
+                .extracting(Gap::kind)
+                .containsExactly(Gap.Kind.PREVIOUS_STORE);
         assertThat(window()).isEqualTo(source.window());
         verifyTarget();
     }

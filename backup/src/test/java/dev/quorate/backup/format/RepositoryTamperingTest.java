@@ -306,7 +306,7 @@ class RepositoryTamperingTest {
                     });
 
             compacted.log.recordRemoved(
-                    new Gap(StoredCluster.LINEAGE, 1, 80, Gap.RETENTION, NOON), compacted.key);
+                    Gap.ofRetention(StoredCluster.LINEAGE, 80, NOON), compacted.key);
             assertThat(compacted.verify().problems()).isEmpty();
         }
     }
@@ -340,7 +340,7 @@ class RepositoryTamperingTest {
     void laterGapDoesNotExplainMissingFirstSegment() throws Exception {
         long last = segments.getLast().last();
         stored.log.record(
-                new Gap(
+                Gap.ofLoss(
                         StoredCluster.LINEAGE,
                         last + 1,
                         last + 9,
@@ -423,12 +423,7 @@ class RepositoryTamperingTest {
     void ignoresPlantedGap() throws Exception {
         Files.delete(stored.file(segments.get(1)));
         stored.log.record(
-                new Gap(
-                        StoredCluster.LINEAGE,
-                        segments.get(1).first(),
-                        segments.get(1).last(),
-                        Gap.RETENTION,
-                        NOON),
+                Gap.ofRetention(StoredCluster.LINEAGE, segments.get(1).last(), NOON),
                 UNTRUSTED_KEY);
 
         var findings = stored.expectProblem("the document is signed by another key");

@@ -74,7 +74,8 @@ class KeyHistoryTest {
         archive.segment(START, puts("k", 2));
         archive.segment(LogPosition.start(LINEAGE, 20), puts("m", 1));
         archive.log.record(
-                new Gap(LINEAGE, 4, 20, "the daemon was down", TestArchive.NOON), TestArchive.KEY);
+                Gap.ofLoss(LINEAGE, 4, 20, "the daemon was down", TestArchive.NOON),
+                TestArchive.KEY);
 
         assertThat(archive.read(under("")))
                 .containsExactly(

@@ -197,7 +197,8 @@ class TimelineTest {
                 .isEqualTo(15);
 
         archive.log.record(
-                new Gap(restored, 1_000_000_005, 1_000_000_019, "not archived", TestArchive.NOON),
+                Gap.ofLoss(
+                        restored, 1_000_000_005, 1_000_000_019, "not archived", TestArchive.NOON),
                 TestArchive.KEY);
         assertThat(lines(archive.timeline(List.of(manifest))))
                 .containsExactly(

@@ -355,19 +355,18 @@ class ArchiveRetentionTest {
     void mergesRetentionGapRecords() throws Exception {
         for (int time = 0; time < 5; time++) {
             stored.log.recordRemoved(
-                    new Gap(StoredCluster.LINEAGE, 1, 10 + time, Gap.RETENTION, NOON), stored.key);
+                    Gap.ofRetention(StoredCluster.LINEAGE, 10 + time, NOON), stored.key);
         }
-        var other = new Gap(StoredCluster.LINEAGE, 3, 5, "the store was unreachable", NOON);
+        var other = Gap.ofLoss(StoredCluster.LINEAGE, 3, 5, "the store was unreachable", NOON);
         stored.log.record(other, stored.key);
-        stored.log.recordRemoved(
-                new Gap(StoredCluster.LINEAGE, 1, 20, Gap.RETENTION, NOON), stored.key);
+        stored.log.recordRemoved(Gap.ofRetention(StoredCluster.LINEAGE, 20, NOON), stored.key);
 
         assertThat(stored.log.catalog().gaps()).hasSize(2).contains(other);
     }
 
     @Test
     void stopsReportingProblemsThatRetentionHasPassed() throws Exception {
-        var away = new Gap(StoredCluster.LINEAGE, 85, 89, "the store was unreachable", NOON);
+        var away = Gap.ofLoss(StoredCluster.LINEAGE, 85, 89, "the store was unreachable", NOON);
         stored.log.record(away, stored.key);
         var truncated = stored.file(before.get(2));
         var bytes = Files.readAllBytes(truncated);
@@ -387,8 +386,5 @@ class ArchiveRetentionTest {
         assertThat(log.unusable()).hasSize(1);
         assertThat(log.problems()).isEmpty();
         assertThat(stored.verify().problems()).isEmpty();
-        var hole = List.of(away.reason(), Gap.RETENTION);
-        assertThat(new RecoveryWindow.MissingRange(away.lineage(), 85, 89, hole).intended())
-                .isTrue();
     }
 }

@@ -284,11 +284,12 @@ class ChangeLogTest {
 
     @Test
     void recordsGapsAndRejectsUntrustedOnes() throws Exception {
-        var gap = new Gap(Segments.LINEAGE, 12, 40, "the store was on fire", Segments.NOON);
+        var gap = Gap.ofLoss(Segments.LINEAGE, 12, 40, "the store was on fire", Segments.NOON);
         log.record(gap, KEY);
         log.record(gap, KEY);
         log.record(
-                new Gap(Segments.LINEAGE, 50, 50, "planted", Segments.NOON), SigningKey.create());
+                Gap.ofLoss(Segments.LINEAGE, 50, 50, "planted", Segments.NOON),
+                SigningKey.create());
 
         assertThat(log.catalog().gaps()).containsExactly(gap);
         assertThat(log.catalog().unusable().getFirst().reason()).contains("signed by another key");

@@ -151,7 +151,7 @@ final class CompleteRepository {
         objects.put("pruned", LAYOUT.pruned(LINEAGE));
         var choice = new BranchChoice(1, LINEAGE, List.of(), "jane", NOON);
         put("choice", LAYOUT.choice(choice), choice);
-        var gap = new Gap(LINEAGE, 1, 10, Gap.RETENTION, NOON);
+        var gap = Gap.ofRetention(LINEAGE, 10, NOON);
         put("gap", LAYOUT.gap(gap), gap);
         var match =
                 new ArchiveMatch(

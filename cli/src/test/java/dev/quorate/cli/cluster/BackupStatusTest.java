@@ -6,7 +6,6 @@ import dev.quorate.app.ResultJson;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
-import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -242,9 +241,10 @@ class BackupStatusTest {
             var now = cluster.record().createdAt();
             var gaps =
                     List.of(
-                            new RepositorySummary.MissingRange(5, 9, List.of(Gap.RETENTION)),
-                            new RepositorySummary.MissingRange(20, 29, List.of("store outage")),
-                            new RepositorySummary.MissingRange(40, 49, List.of()));
+                            new RepositorySummary.MissingRange(5, 9, List.of("retention"), true),
+                            new RepositorySummary.MissingRange(
+                                    20, 29, List.of("store outage"), false),
+                            new RepositorySummary.MissingRange(40, 49, List.of(), false));
             var summary =
                     new RepositorySummary(
                             1,

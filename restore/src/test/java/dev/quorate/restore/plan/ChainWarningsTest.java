@@ -34,12 +34,7 @@ class ChainWarningsTest {
 
             shelf.log()
                     .recordRemoved(
-                            new Gap(
-                                    TestRepository.LINEAGE,
-                                    1,
-                                    30,
-                                    Gap.RETENTION,
-                                    TestRepository.NOON),
+                            Gap.ofRetention(TestRepository.LINEAGE, 30, TestRepository.NOON),
                             shelf.key);
 
             assertThat(caveats(shelf)).noneMatch(text -> text.contains("unusable"));

@@ -227,12 +227,17 @@ class TargetResolutionTest {
         shelf.withAGap();
         shelf.log()
                 .record(
-                        new Gap(TestRepository.LINEAGE, 1, 28, Gap.RETENTION, TestRepository.NOON),
+                        Gap.ofRetention(TestRepository.LINEAGE, 28, TestRepository.NOON),
                         shelf.key);
 
         assertThat(shelf.restorableCatalog().window().missing())
                 .containsExactly(
-                        new MissingRange(TestRepository.LINEAGE, 21, 28, List.of(Gap.RETENTION)),
+                        new MissingRange(
+                                TestRepository.LINEAGE,
+                                21,
+                                28,
+                                List.of("removed by the retention policy"),
+                                true),
                         new MissingRange(TestRepository.LINEAGE, 29, 34, List.of()));
     }
 

@@ -349,7 +349,7 @@ public record SigningKeyRotation(Repositories repositories, InstantSource clock)
                 long endorsed = log.catalog().lastRevision(lineage);
                 if (endorsed < archived.get().revision()) {
                     log.record(
-                            new Gap(
+                            Gap.ofLoss(
                                     lineage,
                                     endorsed + 1,
                                     archived.get().revision(),

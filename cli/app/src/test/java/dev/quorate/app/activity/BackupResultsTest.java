@@ -94,7 +94,7 @@ class BackupResultsTest {
     void placesGapBetweenRestorableRangesAndOmitsUntrustedBackups() {
         var listing =
                 listing(
-                        List.of(new Gap(LINEAGE, 21, 49, "compacted", day(3))),
+                        List.of(Gap.ofLoss(LINEAGE, 21, 49, "compacted", day(3))),
                         backup(0, -1, 10, OURS),
                         backup(1, 5, 20, OURS),
                         backup(2, -1, 30, SigningKey.create()),

@@ -268,7 +268,7 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
                 512,
                 77,
                 2,
-                List.of(new Gap(lineage, 5, 9, "compacted", NOW)),
+                List.of(Gap.ofLoss(lineage, 5, 9, "compacted", NOW)),
                 Optional.of(17L),
                 1,
                 new ArchiverStatus.Uploads(6, 3072, 2),
