@@ -59,6 +59,19 @@ public final class ErrorText {
                 failure.getClass().getSimpleName().replaceFirst("(?<=.)(Exception|Error)$", ""));
     }
 
+    /// Returns whether the kernel has refused a write for lack of space. Java has no exception type
+    /// for `ENOSPC` and `EDQUOT`, so this looks for the text of `strerror` in the failure and its
+    /// causes.
+    public static boolean isDiskFull(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            String text = String.valueOf(cause.getMessage());
+            if (text.contains("No space left") || text.contains("quota exceeded")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Removes the names of exceptions, and the line numbers of shell scripts.
     public static String plain(String message) {
         String withoutPositions = SCRIPT_POSITION.matcher(message).replaceAll("");

@@ -95,19 +95,23 @@ final class HandshakeAttempt {
 
     /// Returns the message of the root cause, which the JDK wraps several times.
     static String reason(Throwable problem) {
+        String message = rootMessage(problem);
+        int alert = message.indexOf(ALERT);
+        return alert < 0 ? message : "alert " + message.substring(alert + ALERT.length());
+    }
+
+    private static String rootMessage(Throwable problem) {
         var cause = problem;
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        var message = cause.getMessage() == null ? ErrorText.kindOf(cause) : cause.getMessage();
-        int alert = message.indexOf(ALERT);
-        return alert < 0 ? message : "alert " + message.substring(alert + ALERT.length());
+        return cause.getMessage() == null ? ErrorText.kindOf(cause) : cause.getMessage();
     }
 
     /// Describes how the server ended the connection: with or without a TLS alert.
     private static String closeReason(IOException problem) {
         var reason = reason(problem);
-        return reason.startsWith("alert ")
+        return rootMessage(problem).contains(ALERT)
                 ? reason
                 : "the connection was closed without an alert (%s)".formatted(reason);
     }

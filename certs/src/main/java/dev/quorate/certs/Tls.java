@@ -226,7 +226,7 @@ public final class Tls {
 
     /// Returns true if the server rejected the offered TLS version.
     static boolean isVersionAlert(String reason) {
-        return reason.equals("alert protocol_version");
+        return reason.endsWith("protocol_version");
     }
 
     /// Returns true if the server's response was not a TLS record. The JDK has no exception type

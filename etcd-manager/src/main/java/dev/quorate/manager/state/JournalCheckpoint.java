@@ -90,6 +90,10 @@ public record JournalCheckpoint(String summary, List<Total> totals) {
             JournalEntry.Type type,
             String reason,
             Map<String, String> evidence) {
+        Optional<JournalEntry.Outcome> outcome = Optional.empty();
+        if (type == JournalEntry.Type.CLOSED) {
+            outcome = Optional.of(JournalEntry.Outcome.DONE);
+        }
         return new JournalEntry(
                 JournalEntry.FORMAT,
                 seq,
@@ -99,6 +103,7 @@ public record JournalCheckpoint(String summary, List<Total> totals) {
                 Optional.empty(),
                 Optional.empty(),
                 reason,
-                evidence);
+                evidence,
+                outcome);
     }
 }

@@ -38,44 +38,6 @@ public record JournalEntry(
 
     public JournalEntry {
         evidence = Map.copyOf(evidence);
-        if (outcome.isEmpty()) {
-            outcome = outcomeOfOldEntry(type, reason);
-        }
-    }
-
-    /// Creates an entry as it was stored before entries had an outcome.
-    public JournalEntry(
-            int format,
-            long seq,
-            long epoch,
-            Instant at,
-            Type type,
-            Optional<Intent> intent,
-            Optional<PlanStep> step,
-            String reason,
-            Map<String, String> evidence) {
-        this(format, seq, epoch, at, type, intent, step, reason, evidence, Optional.empty());
-    }
-
-    /// Earlier versions stored the outcome as the start of the reason. These texts are a frozen
-    /// format.
-    private static Optional<Outcome> outcomeOfOldEntry(Type type, String reason) {
-        if (type == Type.OPENED || type == Type.INTENT) {
-            return Optional.empty();
-        }
-        String start = reason.split(":", 2)[0];
-        return Optional.of(
-                switch (type + " " + start) {
-                    case "DONE done, not verified" -> Outcome.UNVERIFIED;
-                    case "FAILED etcd rejected the change" -> Outcome.REJECTED;
-                    case "FAILED outcome unknown" -> Outcome.UNKNOWN;
-                    case "CLOSED refused" -> Outcome.REFUSED;
-                    case "CLOSED waiting" -> Outcome.WAITING;
-                    case "CLOSED failed" -> Outcome.FAILED;
-                    case "CLOSED interrupted" -> Outcome.INTERRUPTED;
-                    case "CLOSED superseded by" -> Outcome.SUPERSEDED;
-                    default -> type == Type.FAILED ? Outcome.FAILED : Outcome.DONE;
-                });
     }
 
     public boolean is(Outcome wanted) {

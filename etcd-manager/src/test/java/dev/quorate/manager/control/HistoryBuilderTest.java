@@ -14,9 +14,11 @@ import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 import dev.quorate.manager.state.JournalEntry.Type;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,7 +38,11 @@ class HistoryBuilderTest {
     private final List<JournalEntry> written = new ArrayList<>();
 
     private HistoryBuilderTest write(
-            long epoch, Type type, PlanStep step, String reason, Map<String, String> evidence) {
+            long epoch,
+            Type type,
+            PlanStep step,
+            @Nullable Outcome outcome,
+            Map<String, String> evidence) {
         written.add(
                 new JournalEntry(
                         1,
@@ -46,13 +52,14 @@ class HistoryBuilderTest {
                         type,
                         Optional.empty(),
                         Optional.of(step),
-                        reason,
-                        evidence));
+                        "any wording",
+                        evidence,
+                        Optional.ofNullable(outcome)));
         return this;
     }
 
     private HistoryBuilderTest asks(long epoch, PlanStep step) {
-        return write(epoch, Type.INTENT, step, "", Map.of());
+        return write(epoch, Type.INTENT, step, null, Map.of());
     }
 
     private List<Join> joins() {
@@ -66,14 +73,14 @@ class HistoryBuilderTest {
 
     @Test
     void identifiesLearnerByIdFromEtcd() {
-        asks(1, ADD).write(1, Type.DONE, ADD, "", Map.of("member", "00000000000000aa"));
+        asks(1, ADD).write(1, Type.DONE, ADD, Outcome.DONE, Map.of("member", "00000000000000aa"));
 
         assertThat(joins()).extracting(Join::id).containsExactly(Optional.of(new MemberId(0xaa)));
     }
 
     @Test
     void explainsLearnerWhenResponseWasLost() {
-        asks(1, ADD).write(1, Type.FAILED, ADD, "outcome unknown: deadline", Map.of());
+        asks(1, ADD).write(1, Type.FAILED, ADD, Outcome.UNKNOWN, Map.of());
 
         assertThat(joins()).extracting(Join::id).containsExactly(Optional.empty());
     }
@@ -87,14 +94,14 @@ class HistoryBuilderTest {
 
     @Test
     void dropsRequestThatEtcdRejected() {
-        asks(1, ADD).write(1, Type.FAILED, ADD, "etcd rejected the change: no", Map.of());
+        asks(1, ADD).write(1, Type.FAILED, ADD, Outcome.REJECTED, Map.of());
 
         assertThat(joins()).isEmpty();
     }
 
     @Test
     void dropsUnsentRequestAndFreesItsName() {
-        asks(1, ADD).write(1, Type.FAILED, ADD, "an election took place", Map.of());
+        asks(1, ADD).write(1, Type.FAILED, ADD, Outcome.FAILED, Map.of());
 
         assertThat(joins()).isEmpty();
         assertThat(history().namesUsed()).isZero();
@@ -124,7 +131,8 @@ class HistoryBuilderTest {
 
     private static JournalEntry entry(
             long epoch, Type type, Optional<Intent> intent, Optional<PlanStep> step) {
-        return new JournalEntry(1, 1, epoch, AT, type, intent, step, "", Map.of());
+        return new JournalEntry(
+                1, 1, epoch, AT, type, intent, step, "", Map.of(), Optional.empty());
     }
 
     @Test
@@ -139,7 +147,7 @@ class HistoryBuilderTest {
         var next = new AddLearner("h4", "c-5", "https://h4:2380");
         asks(1, ADD)
                 .asks(2, next)
-                .write(2, Type.DONE, next, "", Map.of("member", "00000000000000bb"));
+                .write(2, Type.DONE, next, Outcome.DONE, Map.of("member", "00000000000000bb"));
 
         assertThat(joins()).extracting(Join::member).containsExactly("c-5");
     }
@@ -147,7 +155,7 @@ class HistoryBuilderTest {
     @Test
     void keepsLateRequestOfSameLockHolder() {
         asks(1, ADD)
-                .write(1, Type.FAILED, ADD, "outcome unknown: deadline", Map.of())
+                .write(1, Type.FAILED, ADD, Outcome.UNKNOWN, Map.of())
                 .asks(1, new RemoveMember(new MemberId(2), "c-2"));
 
         assertThat(joins()).extracting(Join::member).containsExactly("c-4");

@@ -16,8 +16,10 @@ import dev.quorate.manager.plan.model.RemediationState;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 import dev.quorate.manager.state.JournalEntry.Type;
 
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
@@ -31,17 +33,26 @@ class RemediationHistoryTest {
     private static final Intent REPAIR = new Intent.Repair();
     private static final Intent CREATE = new Intent.Create("run-1", List.of());
 
-    private static JournalEntry entry(Type type, PlanStep step, String reason) {
+    private static JournalEntry entry(Type type, PlanStep step, @Nullable Outcome outcome) {
         return new JournalEntry(
-                1, 1, 1, AT, type, Optional.empty(), Optional.of(step), reason, Map.of());
+                1,
+                1,
+                1,
+                AT,
+                type,
+                Optional.empty(),
+                Optional.of(step),
+                "any wording",
+                Map.of(),
+                Optional.ofNullable(outcome));
     }
 
     private static List<JournalEntry> done(PlanStep step) {
-        return List.of(entry(Type.INTENT, step, ""), entry(Type.DONE, step, ""));
+        return List.of(entry(Type.INTENT, step, null), entry(Type.DONE, step, Outcome.DONE));
     }
 
-    private static List<JournalEntry> failed(PlanStep step, String reason) {
-        return List.of(entry(Type.INTENT, step, ""), entry(Type.FAILED, step, reason));
+    private static List<JournalEntry> failed(PlanStep step, Outcome outcome) {
+        return List.of(entry(Type.INTENT, step, null), entry(Type.FAILED, step, outcome));
     }
 
     private static RemediationHistory bootstrapped() {
@@ -81,7 +92,16 @@ class RemediationHistoryTest {
 
     private static JournalEntry opened(Map<String, String> evidence) {
         return new JournalEntry(
-                1, 1, 1, AT, Type.OPENED, Optional.empty(), Optional.empty(), "", evidence);
+                1,
+                1,
+                1,
+                AT,
+                Type.OPENED,
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                evidence,
+                Optional.empty());
     }
 
     @Test
@@ -111,14 +131,23 @@ class RemediationHistoryTest {
 
     private static JournalEntry closed(Map<String, String> evidence) {
         return new JournalEntry(
-                1, 1, 1, AT, Type.CLOSED, Optional.empty(), Optional.empty(), "", evidence);
+                1,
+                1,
+                1,
+                AT,
+                Type.CLOSED,
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                evidence,
+                Optional.of(Outcome.DONE));
     }
 
     @Test
     void countsRetriedReplacementOnce() {
         var history = bootstrapped();
-        history.add(REPAIR, failed(remove(2), "an election took place"));
-        history.add(REPAIR, failed(remove(2), "outcome unknown: cut"));
+        history.add(REPAIR, failed(remove(2), Outcome.FAILED));
+        history.add(REPAIR, failed(remove(2), Outcome.UNKNOWN));
         history.add(REPAIR, done(remove(2)));
 
         assertThat(remediation(history).replacements()).hasSize(1);
@@ -141,8 +170,7 @@ class RemediationHistoryTest {
     void countsRemovalOfVotersMissingFromJournal() {
         var history = bootstrapped();
         history.add(REPAIR, done(permit(8)));
-        history.add(
-                REPAIR, failed(new PromoteLearner(new MemberId(8), "c-8"), "outcome unknown: cut"));
+        history.add(REPAIR, failed(new PromoteLearner(new MemberId(8), "c-8"), Outcome.UNKNOWN));
         history.add(REPAIR, done(remove(8)));
         history.add(REPAIR, done(remove(9)));
 
@@ -153,8 +181,8 @@ class RemediationHistoryTest {
     void doesNotCountRejectedAddition() {
         var history = bootstrapped();
         var add = new AddLearner("h4", "c-4", "https://h4:2380");
-        history.add(REPAIR, failed(add, "etcd rejected the change: unhealthy cluster"));
-        history.add(REPAIR, failed(add, "outcome unknown: cut"));
+        history.add(REPAIR, failed(add, Outcome.REJECTED));
+        history.add(REPAIR, failed(add, Outcome.UNKNOWN));
 
         assertThat(remediation(history).additions()).hasSize(1);
     }
@@ -177,8 +205,8 @@ class RemediationHistoryTest {
         history.add(
                 new Intent.Stop(List.of("h1", "h2"), false),
                 List.of(
-                        entry(Type.INTENT, new StopMember("h1", "c-1"), ""),
-                        entry(Type.INTENT, new StopMember("h2", "c-2"), "")));
+                        entry(Type.INTENT, new StopMember("h1", "c-1"), null),
+                        entry(Type.INTENT, new StopMember("h2", "c-2"), null)));
         history.add(new Intent.Restart(List.of("h3"), false), done(new StopMember("h3", "c-3")));
         history.add(new Intent.Start(List.of("h2")), done(start("h2")));
 
@@ -190,7 +218,7 @@ class RemediationHistoryTest {
         var history = bootstrapped();
         history.add(new Intent.Start(List.of("h1")), done(start("h1")));
         history.add(REPAIR, done(start("h1")));
-        history.add(REPAIR, failed(start("h1"), "the guard refused"));
+        history.add(REPAIR, failed(start("h1"), Outcome.FAILED));
 
         assertThat(remediation(history).restarts()).containsOnly(Map.entry("h1", List.of(AT, AT)));
     }
@@ -209,8 +237,8 @@ class RemediationHistoryTest {
     void countsAdditionsWithUnknownOutcomeUntilPromotion() {
         var history = bootstrapped();
         var add = new AddLearner("h4", "c-4", "https://h4:2380");
-        history.add(REPAIR, List.of(entry(Type.INTENT, add, "")));
-        history.add(REPAIR, List.of(entry(Type.INTENT, add, "")));
+        history.add(REPAIR, List.of(entry(Type.INTENT, add, null)));
+        history.add(REPAIR, List.of(entry(Type.INTENT, add, null)));
         assertThat(remediation(history).additions()).hasSize(2);
         history.add(REPAIR, done(add));
         history.add(REPAIR, done(new PromoteLearner(new MemberId(4), "c-4")));

@@ -212,7 +212,8 @@ final class Simulation implements AutoCloseable {
                                 Optional.of(creation()),
                                 Optional.empty(),
                                 "",
-                                Map.of()));
+                                Map.of(),
+                                Optional.empty()));
     }
 
     static String memberName(int number) {
@@ -302,6 +303,9 @@ final class Simulation implements AutoCloseable {
             JournalEntry.Type type,
             Optional<Intent> intent,
             Optional<dev.quorate.manager.plan.model.PlanStep> step) {
+        boolean ends = type == JournalEntry.Type.DONE || type == JournalEntry.Type.CLOSED;
+        Optional<JournalEntry.Outcome> outcome =
+                ends ? Optional.of(JournalEntry.Outcome.DONE) : Optional.empty();
         world.stateDirectory()
                 .append(
                         id,
@@ -322,7 +326,8 @@ final class Simulation implements AutoCloseable {
                                         "command",
                                         "cluster create c",
                                         "members",
-                                        Integer.toString(scenario.spec().members()))));
+                                        Integer.toString(scenario.spec().members())),
+                                outcome));
     }
 
     /// Checks whether bootstrap has finished.

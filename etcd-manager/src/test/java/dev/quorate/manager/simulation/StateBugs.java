@@ -101,6 +101,7 @@ final class StateBugs {
                 entry.intent(),
                 entry.step(),
                 entry.reason(),
-                evidence);
+                evidence,
+                entry.outcome());
     }
 }

@@ -321,9 +321,9 @@ public final class ObjectRestorer {
             if (released.isEmpty()) {
                 break;
             }
-            var warning = "gets a new %s: ".formatted(released.get());
-            if (!warning.contains("cluster IP")
-                    || step.warnings.stream().noneMatch(each -> each.startsWith(warning))) {
+            var warning = "gets a new %s: ".formatted(released.get().label);
+            // An address can take several attempts, but is reported once.
+            if (!released.get().isAddress() || step.released.add(released.get())) {
                 step.warnings.add(warning + response.message());
             }
             response = postOnce(step, dryRun, strict);

@@ -197,19 +197,19 @@ public final class ObjectRules {
     ///
     /// @param attempt how often the Service has been refused before
     /// @return what was removed; empty if the error has another cause
-    static Optional<String> release(ObjectNode service, String error, int attempt) {
+    static Optional<Allocation> release(ObjectNode service, String error, int attempt) {
         var spec = service.path("spec");
         var port = NODE_PORT.matcher(error);
         if (error.matches("(?is).*healthCheck ?NodePort.*") && spec.has("healthCheckNodePort")) {
             remove(spec, "", "healthCheckNodePort");
-            return Optional.of("health check port");
+            return Optional.of(Allocation.HEALTH_CHECK_PORT);
         } else if (port.find()) {
             // TCP and UDP may share a port.
             spec.path("ports")
                     .valueStream()
                     .filter(each -> each.path("nodePort").asString("").equals(port.group(1)))
                     .forEach(each -> remove(each, "", "nodePort"));
-            return Optional.of("node port");
+            return Optional.of(Allocation.NODE_PORT);
         } else if (!error.contains("spec.clusterIP") || !spec.has("clusterIP")) {
             return Optional.empty();
         } else if (!(spec.path("clusterIPs") instanceof ArrayNode addresses)) {
@@ -217,7 +217,7 @@ public final class ObjectRules {
         } else if (addresses.size() == 2
                 && error.contains("IP " + addresses.path(1).asString("") + ": ")) {
             addresses.remove(1);
-            return Optional.of("second cluster IP");
+            return Optional.of(Allocation.SECOND_CLUSTER_IP);
         } else if (addresses.size() == 2 && error.contains("already allocated")) {
             // The second address can only be requested together with a first one.
             var other = addresses.path(0).asString("").replaceFirst("\\w*$", "" + (254 - attempt));
@@ -226,7 +226,25 @@ public final class ObjectRules {
         } else {
             remove(spec, "", "clusterIP", "clusterIPs");
         }
-        return Optional.of("cluster IP");
+        return Optional.of(Allocation.CLUSTER_IP);
+    }
+
+    /// What the API server assigns to a Service.
+    enum Allocation {
+        HEALTH_CHECK_PORT("health check port"),
+        NODE_PORT("node port"),
+        CLUSTER_IP("cluster IP"),
+        SECOND_CLUSTER_IP("second cluster IP");
+
+        final String label;
+
+        Allocation(String label) {
+            this.label = label;
+        }
+
+        boolean isAddress() {
+            return this == CLUSTER_IP || this == SECOND_CLUSTER_IP;
+        }
     }
 
     /// Removes the metadata and the generated fields that are valid only for the stored object.

@@ -12,8 +12,10 @@ import tools.jackson.databind.node.MissingNode;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// The state of one object during the restore.
 final class ObjectStep {
@@ -21,6 +23,7 @@ final class ObjectStep {
     final ResourceKey key;
     final ObjectNode body;
     final List<String> warnings = new ArrayList<>();
+    final Set<ObjectRules.Allocation> released = EnumSet.noneOf(ObjectRules.Allocation.class);
     Action action = Action.CREATE;
     String detail = "";
     boolean ownersPending;

@@ -110,14 +110,14 @@ class ObjectRulesTest {
         var service = yaml("spec: {healthCheckNodePort: 3, ports: [{nodePort: 1}, {nodePort: 2}]}");
 
         assertThat(ObjectRules.release(service, "spec.ports[0].nodePort: Invalid value: 1", 0))
-                .contains("node port");
+                .contains(ObjectRules.Allocation.NODE_PORT);
         assertThat(service)
                 .isEqualTo(yaml("spec: {healthCheckNodePort: 3, ports: [{}, {nodePort: 2}]}"));
 
         assertThat(
                         ObjectRules.release(
                                 service, "failed to allocate requested HealthCheck NodePort 3", 1))
-                .contains("health check port");
+                .contains(ObjectRules.Allocation.HEALTH_CHECK_PORT);
         assertThat(service).isEqualTo(yaml("spec: {ports: [{}, {nodePort: 2}]}"));
     }
 
@@ -126,11 +126,11 @@ class ObjectRulesTest {
             delimiter = '|',
             textBlock =
                     """
-                    IP fd00::7: already allocated  | second cluster IP | {clusterIP: 10.0.0.7, clusterIPs: [10.0.0.7]}
-                    IP 10.0.0.7: already allocated | cluster IP | {clusterIP: 10.0.0.253, clusterIPs: [10.0.0.253, "fd00::7"]}
-                    IP 10.0.0.7: not in the range  | cluster IP | {}
+                    IP fd00::7: already allocated  | SECOND_CLUSTER_IP | {clusterIP: 10.0.0.7, clusterIPs: [10.0.0.7]}
+                    IP 10.0.0.7: already allocated | CLUSTER_IP | {clusterIP: 10.0.0.253, clusterIPs: [10.0.0.253, "fd00::7"]}
+                    IP 10.0.0.7: not in the range  | CLUSTER_IP | {}
                     """)
-    void keepsTheFreeAddressOfAPair(String error, String released, String spec) {
+    void keepsTheFreeAddressOfAPair(String error, ObjectRules.Allocation released, String spec) {
         var service = yaml("spec: {" + PAIR + "}");
 
         assertThat(ObjectRules.release(service, "spec.clusterIPs: " + error, 1)).contains(released);

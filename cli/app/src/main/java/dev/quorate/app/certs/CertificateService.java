@@ -286,8 +286,7 @@ public record CertificateService(InstantSource clock) {
                                     new RenewalExecutor(cluster, lock),
                                     progress.steps());
             for (var due : planned.intent().due()) {
-                if (report.steps().stream()
-                        .noneMatch(ran -> ran.step().summary().equals(due.step().summary()))) {
+                if (report.steps().stream().noneMatch(ran -> ran.step().equals(due.step()))) {
                     progress.report(
                             NoticeListener.Kind.SKIPPED,
                             "Skipped %s: the member was removed"

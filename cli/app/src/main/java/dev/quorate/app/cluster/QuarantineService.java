@@ -1,6 +1,7 @@
 package dev.quorate.app.cluster;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -158,9 +159,9 @@ public record QuarantineService(InstantSource clock) {
     /// Explains a lock file that could not be written for lack of space. Returns empty for other
     /// failures.
     static Optional<OperatorException> diskFull(IOException failure, Path directory) {
-        return Optional.of(String.valueOf(failure.getMessage()))
-                .filter(message ->
-                        message.contains("No space left") || message.contains("quota exceeded"))
+        return Optional.of(failure)
+                .filter(ErrorText::isDiskFull)
+                .map(IOException::getMessage)
                 .map(message ->
                         ErrorCode.IO_ERROR.error(
                                 "cannot write the lock file in %s: %s"

@@ -1,6 +1,7 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
@@ -135,7 +136,7 @@ final class Survivors implements Closeable {
                 failed -> {
                     if (automatic
                             && (LOCAL_PROBLEMS.contains(failed.code())
-                                    || failed.problem().contains("No space left on device"))) {
+                                    || ErrorText.isDiskFull(failed))) {
                         throw failed;
                     }
                     return otherwise.apply(failed.problem());
