@@ -39,7 +39,6 @@ class StoredFormatsTest {
                     "app.notify.Outbox$OutboxFile",
                     "app.status.ActiveConditions",
                     "backup.history.HistoryFindings",
-                    "backup.history.HistoryFindings$Accepted",
                     "backup.history.HistoryLedger$Backups",
                     "backup.history.HistoryLedger$Watch",
                     "backup.repository.Escrow$LastUpload",

@@ -49,6 +49,8 @@ final class ResumePointResolver {
     private static final String AFTER_MISMATCH =
             "the cluster was compacted while the archive started a new chain";
 
+    private static final String NO_BASE =
+            "the changes are archived, but the cluster was compacted before a snapshot succeeded";
     private static final String NOT_ARCHIVED = "the cluster was compacted before archiving started";
 
     /// The time to wait for an unreadable newest segment. The failure may be temporary, and
@@ -120,7 +122,7 @@ final class ResumePointResolver {
         }
         var spooled = recovery.take(lineage, newest.map(LogCatalog.Entry::segment), key);
         if (newest.isEmpty() && spooled.isEmpty()) {
-            return restart(lineage, 0, "");
+            return restart(lineage, 0, NOT_ARCHIVED);
         }
         var last = spooled.or(() -> newest.map(LogCatalog.Entry::segment)).orElseThrow();
         if (last.chain() != key.id()) {
@@ -133,7 +135,7 @@ final class ResumePointResolver {
         }
         var backups = backups(lineage);
         if (backups.isEmpty() && !takeBase("no usable snapshot exists").lineage().equals(lineage)) {
-            return restart(lineage(), 0, "");
+            return restart(lineage(), 0, NOT_ARCHIVED);
         }
         var later =
                 Stream.concat(
@@ -324,15 +326,18 @@ final class ResumePointResolver {
         // A snapshot in between does not cover all missing revisions.
         long archived = last > 0 ? last : recovery.lastWithheldRevision(lineage);
         var pending = pendingSnapshot(lineage);
-        long lastRestorable;
+        long lastCovered;
         if (pending.isPresent()) {
-            lastRestorable = pending.get().kept();
+            lastCovered = Math.max(archived, pending.get().start());
+            recordGapsBefore(pending.get(), lastCovered, base);
         } else if (archived > 0) {
-            lastRestorable = archived;
+            lastCovered = archived;
         } else {
-            lastRestorable = newest.map(Manifest::revision).orElse(0L);
+            lastCovered = newest.map(Manifest::revision).orElse(0L);
         }
-        recordGap(lineage, lastRestorable, base, reason.isEmpty() ? NOT_ARCHIVED : reason);
+        if (lastCovered > 0) {
+            recordGaps(lineage, lastCovered + 1, base.compactRevision() - 1, reason);
+        }
         return startAt(base);
     }
 
@@ -435,7 +440,7 @@ final class ResumePointResolver {
                             ? Base.of(taken.get())
                             : takeBase("the chain started without a snapshot");
             if (base.lineage().equals(chain.lineage())) {
-                recordGap(chain.lineage(), chain.kept(), base, chain.reason());
+                recordGapsBefore(chain, Long.MAX_VALUE, base);
                 progress.baseStored(chain.lineage(), chain.start());
             }
         }
@@ -443,16 +448,55 @@ final class ResumePointResolver {
         pendingSnapshot.taken(chain);
     }
 
-    private void recordGap(LineageId lineage, long lastRestorable, Base base, String reason)
+    /// Records what is missing before a chain that started without a snapshot. Any snapshot that
+    /// was stored while the chain ran is a base for it, so only the first one matters.
+    ///
+    /// @param end the last revision of the chain
+    /// @param base the snapshot that ends the wait
+    private void recordGapsBefore(PendingBaseSnapshot.Due chain, long end, Base base)
             throws IOException, InterruptedException {
-        if (lastRestorable > 0 && base.compactRevision() - 1 > lastRestorable) {
-            var gap =
-                    Gap.ofLoss(
-                            lineage,
-                            lastRestorable + 1,
-                            base.compactRevision() - 1,
-                            reason,
-                            setup.clock().instant());
+        long firstRestorable =
+                snapshots(chain.lineage()).stream()
+                        .filter(snapshot ->
+                                chain.start() <= snapshot.revision() && snapshot.revision() <= end)
+                        .mapToLong(Manifest::compactRevision)
+                        .reduce(base.compactRevision(), Math::min);
+        recordGaps(
+                chain.lineage(),
+                chain.kept() + 1,
+                Math.min(chain.start(), firstRestorable - 1),
+                chain.reason());
+        recordGaps(chain.lineage(), chain.start() + 1, Math.min(end, firstRestorable - 1), NO_BASE);
+    }
+
+    /// Records the revisions `first` to `last`, inclusive, except those that a snapshot has.
+    private void recordGaps(LineageId lineage, long first, long last, String reason)
+            throws IOException, InterruptedException {
+        if (first > last) {
+            return;
+        }
+        long next = first;
+        for (Manifest snapshot : snapshots(lineage)) {
+            recordGap(lineage, next, Math.min(last, snapshot.compactRevision() - 1), reason);
+            next = Math.max(next, snapshot.revision() + 1);
+        }
+        recordGap(lineage, next, last, reason);
+    }
+
+    /// Returns the snapshots that a restore can start from, ordered by their first revision.
+    private List<Manifest> snapshots(LineageId lineage) throws IOException {
+        var trusted = setup.key().verifyingKey();
+        return setup.repository().catalog().backups().stream()
+                .filter(backup -> backup.lineage().equals(lineage) && backup.canBeBase(trusted))
+                .map(Backup::manifest)
+                .sorted(Comparator.comparingLong(Manifest::compactRevision))
+                .toList();
+    }
+
+    private void recordGap(LineageId lineage, long first, long last, String reason)
+            throws IOException, InterruptedException {
+        if (first <= last) {
+            var gap = Gap.ofLoss(lineage, first, last, reason, setup.clock().instant());
             record(gap);
             progress.gap(gap);
         }

@@ -1,5 +1,6 @@
 package dev.quorate.backup.catalog;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignatureStatus;
@@ -18,12 +19,14 @@ import java.util.Optional;
 ///   overall and the newest of each level
 /// @param held whether a hold exempts the backup from retention
 /// @param complete whether the data object exists with the signed size, intact or not
+/// @param keyCountAccepted whether the manifest's key has signed a [Suspicion.Acceptance]
 public record Backup(
         Manifest manifest,
         SignatureStatus signatureStatus,
         List<VerificationRecord> verifications,
         boolean held,
-        boolean complete) {
+        boolean complete,
+        boolean keyCountAccepted) {
     /// The problem reported after a HashKV mismatch, until a later HashKV verification succeeds.
     public static final String HASH_MISMATCH =
             "HashKV did not match the cluster's members; only a successful verification with"
@@ -41,12 +44,12 @@ public record Backup(
             SignatureStatus signatureStatus,
             Optional<VerificationRecord> lastVerification,
             boolean held) {
-        this(manifest, signatureStatus, lastVerification.stream().toList(), held, true);
+        this(manifest, signatureStatus, lastVerification.stream().toList(), held, true, false);
     }
 
     /// Returns this backup as if its data object existed.
     public Backup assumingComplete() {
-        return new Backup(manifest, signatureStatus, verifications, held, true);
+        return new Backup(manifest, signatureStatus, verifications, held, true, keyCountAccepted);
     }
 
     public BackupId id() {
@@ -142,12 +145,40 @@ public record Backup(
         return lastVerification().map(VerificationRecord::at).orElse(manifest.verifiedAt());
     }
 
-    /// Returns whether the backup may be selected automatically: it is verified, not suspect, not
-    /// imported, and signed by the trusted key.
-    public boolean selectable(VerifyingKey trusted) {
+    /// Returns the manifest's suspicions, except a key count that an operator has accepted.
+    public List<Suspicion> suspicions() {
+        return manifest.suspicions().stream()
+                .filter(suspicion -> suspicion.disputes() || !keyCountAccepted)
+                .toList();
+    }
+
+    public boolean suspect() {
+        return !suspicions().isEmpty();
+    }
+
+    /// Returns whether the backup is suspect, and accepting its key count would end that.
+    public boolean suspectOnlyByKeyCount() {
+        return suspect() && suspicions().stream().noneMatch(Suspicion::disputes);
+    }
+
+    /// Returns the command that accepts the key count, or no step if that would not help.
+    public Remedy acceptKeyCount() {
+        return suspect() ? manifest.acceptKeyCount() : Remedy.NONE;
+    }
+
+    /// Returns whether the backup may be the base of a revision or a time that an operator names:
+    /// it is verified, not imported, signed by the trusted key, and at most its key count is
+    /// suspect.
+    public boolean canBeBase(VerifyingKey trusted) {
         return signatureStatus.isSignedBy(trusted)
                 && level().verified()
-                && !manifest.suspect()
+                && suspicions().stream().noneMatch(Suspicion::disputes)
                 && !lineage().imported();
+    }
+
+    /// Returns whether the backup may be selected automatically: it can be a base, and is not
+    /// suspect.
+    public boolean selectable(VerifyingKey trusted) {
+        return canBeBase(trusted) && !suspect();
     }
 }

@@ -105,6 +105,14 @@ public record Catalog(
                 .max(Comparator.comparing(Backup::id));
     }
 
+    /// Returns the newest backup if only its key count keeps it from being selected.
+    public Optional<Backup> awaitingAcceptance(VerifyingKey trusted) {
+        return backups.stream()
+                .filter(backup -> backup.canBeBase(trusted))
+                .max(Comparator.comparing(Backup::id))
+                .filter(Backup::suspect);
+    }
+
     /// Finds a backup by an ID that the operator entered.
     ///
     /// @param text an ID or a unique ID prefix

@@ -230,16 +230,15 @@ public final class CatalogReader {
                         .<SignatureStatus>map(SignatureStatus.Signed::new)
                         .orElse(read.signature());
         var hold = hold(found, owner);
+        VerificationRecordNames listed = Objects.requireNonNull(names.get(found.name()));
         return new Completed(
                 new Backup(
                         read.manifest(),
                         read.signature(),
-                        verifications(
-                                Objects.requireNonNull(names.get(found.name())),
-                                read.manifest(),
-                                owner),
+                        verifications(listed, read.manifest(), owner),
                         hold.effective(),
-                        hasData(found, read.manifest())),
+                        hasData(found, read.manifest()),
+                        isKeyCountAccepted(listed, read.manifest(), owner)),
                 hold.problem().map(why -> new Unreadable(holdKey(found.place()), why)));
     }
 
@@ -289,19 +288,35 @@ public final class CatalogReader {
     /// Accepts a record only if the backup's owner signed it and it refers to the same stored
     /// bytes.
     private Optional<VerificationRecord> verification(
-            StoredObject listed, Manifest manifest, SignatureStatus signatureStatus)
+            StoredObject listed, Manifest manifest, SignatureStatus owner) throws IOException {
+        var type = new DocumentScan.Type<>(VerificationRecord.class, layout::verification);
+        return readSigned(listed, type, owner)
+                .filter(verification -> verification.stored().equals(manifest.stored()));
+    }
+
+    private boolean isKeyCountAccepted(
+            VerificationRecordNames names, Manifest manifest, SignatureStatus owner)
             throws IOException {
-        if (!(signatureStatus instanceof SignatureStatus.Signed(var signer, _))) {
+        if (names.acceptance().isEmpty()) {
+            return false;
+        }
+        var type = new DocumentScan.Type<>(Suspicion.Acceptance.class, layout::acceptance);
+        return readSigned(names.acceptance().get(), type, owner)
+                .filter(acceptance -> acceptance.stored().equals(manifest.stored()))
+                .isPresent();
+    }
+
+    private <T extends Record> Optional<T> readSigned(
+            StoredObject listed, DocumentScan.Type<T> type, SignatureStatus owner)
+            throws IOException {
+        if (!(owner instanceof SignatureStatus.Signed(var signer, _))) {
             return Optional.empty();
         }
         try {
             return documents
-                    .read(
-                            listed,
-                            new DocumentScan.Type<>(VerificationRecord.class, layout::verification))
+                    .read(listed, type)
                     .filter(document -> document.signature().isSignedBy(signer))
-                    .map(DocumentScan.Document::content)
-                    .filter(verification -> verification.stored().equals(manifest.stored()));
+                    .map(DocumentScan.Document::content);
         } catch (DocumentException unusable) {
             return Optional.empty();
         }

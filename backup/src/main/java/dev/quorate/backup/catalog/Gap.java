@@ -4,6 +4,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.Versioned;
 
 import java.time.Instant;
+import java.util.Optional;
 
 /// Records a range of revisions that is missing from the archive, and why. It is stored as
 /// `gaps/<lineage>/<first>-<last>.json`. Restoring a later revision needs a newer snapshot.
@@ -11,9 +12,17 @@ import java.time.Instant;
 /// @param first the first missing revision
 /// @param last the last missing revision
 /// @param reason the cause in words, for the operator; no behavior depends on its wording
+/// @param acceptedAt when an operator accepted the loss, which ends its reports but restores
+///   nothing
 @Versioned(format = 1)
 public record Gap(
-        LineageId lineage, long first, long last, Kind kind, String reason, Instant recordedAt) {
+        LineageId lineage,
+        long first,
+        long last,
+        Kind kind,
+        String reason,
+        Instant recordedAt,
+        Optional<Instant> acceptedAt) {
 
     /// The names are part of the repository format.
     public enum Kind {
@@ -33,6 +42,16 @@ public record Gap(
             throw new IllegalArgumentException(
                     "invalid revision range %d to %d".formatted(first, last));
         }
+    }
+
+    private Gap(
+            LineageId lineage,
+            long first,
+            long last,
+            Kind kind,
+            String reason,
+            Instant recordedAt) {
+        this(lineage, first, last, kind, reason, recordedAt, Optional.empty());
     }
 
     public static Gap ofLoss(LineageId lineage, long first, long last, String reason, Instant now) {
@@ -61,6 +80,14 @@ public record Gap(
             LineageId lineage, long first, long last, long differing, Instant now) {
         String reason = "the archive differs from a snapshot at revision " + differing;
         return new Gap(lineage, first, last, Kind.MISMATCH, reason, now);
+    }
+
+    public Gap asAccepted(Instant now) {
+        return new Gap(lineage, first, last, kind, reason, recordedAt, Optional.of(now));
+    }
+
+    public boolean accepted() {
+        return acceptedAt.isPresent();
     }
 
     /// Returns whether the revisions are archived, but a snapshot has contradicted them.

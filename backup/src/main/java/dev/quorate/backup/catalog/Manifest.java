@@ -3,6 +3,8 @@ package dev.quorate.backup.catalog;
 import com.fasterxml.jackson.annotation.JsonGetter;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
@@ -120,8 +122,22 @@ public record Manifest(
         return stored.bytes();
     }
 
+    /// Returns whether the snapshot was suspect when it was taken. For a listed backup, ask
+    /// [Backup#suspect], because an operator may have accepted its key count since.
     public boolean suspect() {
         return !suspicions.isEmpty();
+    }
+
+    /// Returns the command that accepts the key count, or no step unless that is the only
+    /// suspicion.
+    public Remedy acceptKeyCount() {
+        if (!suspect() || suspicions.stream().anyMatch(Suspicion::disputes)) {
+            return Remedy.NONE;
+        }
+        return Subcommand.BACKUP_ACCEPT_LOSS
+                .on(cluster)
+                .with("--backup", id())
+                .comment("only if the keys were deleted on purpose");
     }
 
     @JsonProperty

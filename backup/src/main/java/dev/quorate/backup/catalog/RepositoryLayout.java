@@ -20,6 +20,7 @@ public record RepositoryLayout(String cluster) {
     static final String DATA = "data.zst";
     static final String ENCRYPTED_DATA = "data.zst.age";
     public static final String HOLD = "hold.json";
+    public static final String KEY_COUNT = "keycount.json";
 
     public ObjectKey clusterManifest() {
         return key("cluster.json");
@@ -140,6 +141,10 @@ public record RepositoryLayout(String cluster) {
                                 verifications(verification.lineage(), verification.id()),
                                 verification.level().text(),
                                 BackupId.stamp(verification.at())));
+    }
+
+    public ObjectKey acceptance(Suspicion.Acceptance acceptance) {
+        return new ObjectKey(verifications(acceptance.lineage(), acceptance.id()) + KEY_COUNT);
     }
 
     /// Returns the key of a drill record, which is stored alongside the verification records.

@@ -2,6 +2,13 @@ package dev.quorate.backup.catalog;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 
+import dev.quorate.backup.format.BackupId;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.Versioned;
+import dev.quorate.io.ContentDigest;
+
+import java.time.Instant;
+
 /// A sign that a snapshot comes from a cluster that has lost data. It is part of the [Manifest].
 ///
 /// @param message the finding for the operator; no behavior depends on its wording
@@ -18,6 +25,24 @@ public record Suspicion(Cause cause, String message) {
         MEMBER_MISMATCH,
         /// The manifest has only a message.
         UNKNOWN
+    }
+
+    /// Records that an operator has accepted the key count of one backup. It is stored as
+    /// `keycount.json` with the backup's verification records.
+    ///
+    /// @param stored the digest that ties this record to one data object
+    @Versioned(format = 1)
+    public record Acceptance(
+            BackupId id,
+            LineageId lineage,
+            ContentDigest stored,
+            long keys,
+            String user,
+            Instant at) {
+        public static Acceptance of(Manifest backup, String user, Instant at) {
+            return new Acceptance(
+                    backup.id(), backup.lineage(), backup.stored(), backup.keys(), user, at);
+        }
     }
 
     @JsonCreator(mode = JsonCreator.Mode.DELEGATING)

@@ -70,6 +70,9 @@ public record UntrustedRecords(
 
     private boolean matchesName(ObjectKey key, SignedJson json) {
         try {
+            if (key.text().endsWith("/" + RepositoryLayout.KEY_COUNT)) {
+                return layout.acceptance(json.as(Suspicion.Acceptance.class)).equals(key);
+            }
             return layout.drillTime(key).isPresent()
                     ? layout.drill(json.as(DrillRecord.class)).equals(key)
                     : layout.verification(json.as(VerificationRecord.class)).equals(key);

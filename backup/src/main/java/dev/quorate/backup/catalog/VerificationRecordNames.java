@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -25,7 +26,13 @@ final class VerificationRecordNames {
 
     private final Map<String, NavigableSet<StoredObject>> byPrefix = new TreeMap<>();
 
+    private Optional<StoredObject> acceptance = Optional.empty();
+
     void add(StoredObject record) {
+        if (name(record).equals(RepositoryLayout.KEY_COUNT)) {
+            acceptance = Optional.of(record);
+            return;
+        }
         add("", record);
         DECISIVE_LEVELS.stream()
                 .map(level -> level.text() + "-")
@@ -50,6 +57,11 @@ final class VerificationRecordNames {
     /// list, so a few planted records cannot hide a real one.
     List<List<StoredObject>> candidates() {
         return byPrefix.values().stream().map(List::copyOf).toList();
+    }
+
+    /// Returns the listed [Suspicion.Acceptance], which is in the same folder.
+    Optional<StoredObject> acceptance() {
+        return acceptance;
     }
 
     private static String name(StoredObject record) {

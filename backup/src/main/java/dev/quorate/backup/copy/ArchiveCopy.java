@@ -28,9 +28,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /// Copies the segments, gaps and matches of a repository. Segments are compared by name, so a run
 /// reads few footers however long the archive is.
@@ -47,6 +49,9 @@ final class ArchiveCopy {
     /// The target's segments at the start. A merged segment from this run covers nothing, because
     /// the target can delete its parts only if it has all of them.
     private final Map<LineageId, List<SegmentName>> earlier = new HashMap<>();
+
+    /// The target's gap records that an accepted one may replace.
+    private final Set<ObjectKey> unaccepted = new HashSet<>();
 
     private final Map<ObjectKey, Boolean> authentic = new HashMap<>();
     private @Nullable Segment previous;
@@ -68,10 +73,15 @@ final class ArchiveCopy {
                 // At worst, pruned segments are copied again.
                 continue;
             }
-            if (stored.isPresent()
-                    && Gap.Kind.RETENTION.name().equals(stored.get().json().fields().get("kind"))) {
+            if (stored.isEmpty()) {
+                continue;
+            }
+            Map<String, ?> fields = stored.get().json().fields();
+            if (Gap.Kind.RETENTION.name().equals(fields.get("kind"))) {
                 var gap = stored.get().as(Gap.class);
                 targetPruned.merge(gap.lineage(), gap.last(), Math::max);
+            } else if (!fields.containsKey("acceptedAt")) {
+                unaccepted.add(new ObjectKey(key));
             }
         }
         for (var key : pass.keys(layout.log())) {
@@ -157,6 +167,8 @@ final class ArchiveCopy {
         CopyPass.requireName(layout.gap(gap).equals(key));
         if (gap.kind() == Gap.Kind.RETENTION) {
             sourcePruned.merge(gap.lineage(), gap.last(), Math::max);
+        } else if (gap.accepted() && unaccepted.contains(key)) {
+            pass.write(key, document);
         } else if (!pass.has(key) && gap.last() > targetPruned.getOrDefault(gap.lineage(), 0L)) {
             pass.write(key, document);
         }

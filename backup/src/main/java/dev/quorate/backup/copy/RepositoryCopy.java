@@ -13,6 +13,7 @@ import dev.quorate.backup.catalog.PrunedBackups;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RepositoryLayout.BackupObject;
 import dev.quorate.backup.catalog.RetentionHold;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.copy.CopyPass.Document;
 import dev.quorate.backup.format.DocumentException;
@@ -311,12 +312,30 @@ public record RepositoryCopy(
         pass.backups++;
     }
 
+    private static void acceptance(CopyPass pass, ObjectKey key)
+            throws IOException, InterruptedException {
+        // The record that replaces a revoked one has the same name.
+        if (pass.inTarget(key).isPresent()) {
+            return;
+        }
+        var document = pass.read(key);
+        var acceptance = document.as(Suspicion.Acceptance.class);
+        CopyPass.requireName(pass.layout.acceptance(acceptance).equals(key));
+        if (pass.has(pass.layout.manifest(acceptance.lineage(), acceptance.id()))) {
+            pass.write(key, document);
+        }
+    }
+
     /// Copies drills and the verifications of a backup's content. The others describe only the
     /// source's object: damage there must not condemn the copy, and a later success must not clear
     /// damage that was found in the target.
     private static void record(CopyPass pass, ObjectKey key)
             throws IOException, InterruptedException {
         var layout = pass.layout;
+        if (key.text().endsWith("/" + RepositoryLayout.KEY_COUNT)) {
+            acceptance(pass, key);
+            return;
+        }
         if (pass.has(key)) {
             return;
         }

@@ -1,8 +1,6 @@
 package dev.quorate.backup.history;
 
 import dev.quorate.backup.catalog.Gap;
-import dev.quorate.manager.state.StateRecord;
-import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -15,7 +13,7 @@ import java.util.Optional;
 /// @param at when the listing of the store began
 /// @param branches the branches that need an operator: those of an undecided fork, or this
 ///   manager's and its rivals if restores do not use this manager's
-/// @param mismatches those that retention has not passed yet
+/// @param mismatches those that no operator has accepted, and retention has not passed yet
 public record HistoryFindings(
         int format, Instant at, List<BranchSummary> branches, List<Mismatch> mismatches) {
     private static final int FORMAT = 1;
@@ -40,8 +38,6 @@ public record HistoryFindings(
             return "%s, so archived revisions %d to %d may be wrong".formatted(reason, first, last);
         }
     }
-
-    record Accepted(int format, List<Mismatch> mismatches) {}
 
     static HistoryFindings of(StoredHistory stored, HistoryLedger own, Instant listedAt)
             throws IOException {
@@ -68,29 +64,7 @@ public record HistoryFindings(
                                         branch.description()))
                         .toList();
         var mismatches =
-                stored.log().unintendedGaps().stream()
-                        .filter(Gap::mismatch)
-                        .map(Mismatch::of)
-                        .toList();
+                stored.log().openGaps().stream().filter(Gap::mismatch).map(Mismatch::of).toList();
         return new HistoryFindings(FORMAT, listedAt, summaries, mismatches);
-    }
-
-    /// Returns the mismatches that no operator has accepted.
-    public List<Mismatch> openMismatches(StoredClusterState state) throws IOException {
-        var accepted = accepted(state);
-        return mismatches.stream().filter(mismatch -> !accepted.contains(mismatch)).toList();
-    }
-
-    public static List<Mismatch> accepted(StoredClusterState state) throws IOException {
-        return acceptedFile(state).readIfValid().map(Accepted::mismatches).orElse(List.of());
-    }
-
-    /// Stops reporting the mismatches. Restores still refuse their revisions.
-    public void acceptMismatches(StoredClusterState state) throws IOException {
-        acceptedFile(state).write(new Accepted(FORMAT, mismatches));
-    }
-
-    private static StateRecord<Accepted> acceptedFile(StoredClusterState state) {
-        return state.record("accepted-mismatches.json", Accepted.class);
     }
 }

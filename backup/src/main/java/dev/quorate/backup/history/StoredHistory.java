@@ -1,6 +1,7 @@
 package dev.quorate.backup.history;
 
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
@@ -15,6 +16,8 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.certs.VerifyingKey;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -66,6 +69,29 @@ public record StoredHistory(
 
     public RecoveryWindow window() {
         return RecoveryWindow.of(backups, log, trusted);
+    }
+
+    /// Returns the losses that wait for an operator: the recorded ones, and revisions that are
+    /// missing from the recovery window without a record.
+    ///
+    /// @param now the time for the latter
+    public List<Gap> openGaps(Instant now) {
+        var open = new ArrayList<>(log.openGaps());
+        // Objects that the store did not return may have the revisions.
+        if (!unread().any()) {
+            for (var hole : window().missing()) {
+                if (hole.reasons().isEmpty()) {
+                    open.add(
+                            Gap.ofLoss(
+                                    hole.lineage(),
+                                    hole.first(),
+                                    hole.last(),
+                                    "segments are missing from the store",
+                                    now));
+                }
+            }
+        }
+        return open;
     }
 
     /// Returns the snapshots of a lineage that count as evidence.

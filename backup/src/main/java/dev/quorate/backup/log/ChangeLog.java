@@ -49,6 +49,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -464,6 +465,15 @@ public final class ChangeLog {
         if (!SmallObject.publish(store, layout.gap(gap), name) && !isRecorded(gap)) {
             store.put(layout.gap(gap), ObjectSource.of(name), PutCondition.ALWAYS);
         }
+    }
+
+    /// Records that an operator has accepted a gap, in place of the gap's earlier record.
+    public void accept(Gap gap, Instant now, SigningKey key)
+            throws IOException, InterruptedException {
+        store.put(
+                layout.gap(gap),
+                ObjectSource.of(SignedJson.write(gap.asAccepted(now), key)),
+                PutCondition.ALWAYS);
     }
 
     private boolean isRecorded(Gap gap) throws IOException {

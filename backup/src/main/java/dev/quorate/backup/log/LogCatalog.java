@@ -323,13 +323,15 @@ public record LogCatalog(
                                 && gap.last() >= last);
     }
 
-    /// Returns whether a recorded gap covers these revisions.
+    /// Returns whether recorded gaps cover these revisions.
     public boolean explains(MissingRange range) {
-        return gaps.stream()
-                .anyMatch(gap ->
-                        gap.lineage().equals(range.lineage())
-                                && gap.first() <= range.first()
-                                && gap.last() >= range.last());
+        long next = range.first();
+        for (Gap gap : gaps) {
+            if (gap.overlaps(range.lineage(), next, next)) {
+                next = gap.last() + 1;
+            }
+        }
+        return next > range.last();
     }
 
     /// Returns the unintended gaps that retention has not yet passed.
@@ -338,6 +340,11 @@ public record LogCatalog(
                 .filter(gap -> !gap.intended())
                 .filter(gap -> !removed(gap.lineage(), gap.first(), gap.last()))
                 .toList();
+    }
+
+    /// Returns the unintended gaps that no operator has accepted, and retention has not yet passed.
+    public List<Gap> openGaps() {
+        return unintendedGaps().stream().filter(gap -> !gap.accepted()).toList();
     }
 
     /// Returns the unusable objects, except corrupt segments whose revisions retention has since

@@ -1,5 +1,6 @@
 package dev.quorate.backup.log;
 
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
@@ -21,6 +22,9 @@ import java.util.stream.Collectors;
 /// @param ranges the restorable ranges, sorted by lineage and revision; adjacent ranges are merged
 /// @param missing the missing revisions between the ranges of a lineage
 public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
+    private static final String NO_ARCHIVE_YET =
+            "the cluster was compacted between two snapshots, before any change was archived";
+
     public RecoveryWindow {
         ranges = List.copyOf(ranges);
         missing = List.copyOf(missing);
@@ -39,7 +43,7 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
     }
 
     /// @param reasons the recorded reasons; if empty, objects were lost or deleted without a record
-    /// @param intended whether retention removed these revisions, regardless of other reasons
+    /// @param intended whether retention removed these revisions, or the archive had not begun
     public record MissingRange(
             LineageId lineage, long first, long last, List<String> reasons, boolean intended) {
         public MissingRange {
@@ -51,10 +55,25 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
         }
     }
 
+    /// Returns the revisions that an operator can name; see [Backup#canBeBase].
+    ///
     /// @param trusted the key that must have signed a snapshot
     public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
-        var bases =
-                backups.backups().stream().filter(backup -> backup.selectable(trusted)).toList();
+        return of(
+                backups.backups().stream().filter(backup -> backup.canBeBase(trusted)).toList(),
+                log);
+    }
+
+    /// Returns the revisions that need no suspect snapshot. `--latest` and retention rely only on
+    /// those.
+    public static RecoveryWindow ofSelectable(
+            Catalog backups, LogCatalog log, VerifyingKey trusted) {
+        return of(
+                backups.backups().stream().filter(backup -> backup.selectable(trusted)).toList(),
+                log);
+    }
+
+    private static RecoveryWindow of(List<Backup> bases, LogCatalog log) {
         var runs = log.runs();
         var lineages = new TreeSet<LineageId>();
         bases.forEach(base -> lineages.add(base.lineage()));
@@ -70,15 +89,44 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
                                     .toList());
             ranges.addAll(joined);
             for (int i = 1; i < joined.size(); i++) {
-                missing.addAll(
+                Range next = joined.get(i);
+                for (MissingRange hole :
                         missing(
                                 lineage,
                                 joined.get(i - 1).last() + 1,
-                                joined.get(i).first() - 1,
-                                log.gaps()));
+                                next.first() - 1,
+                                log.gaps())) {
+                    if (hole.reasons().isEmpty() && !archiveBeganBefore(next, bases, log)) {
+                        missing.add(
+                                new MissingRange(
+                                        lineage,
+                                        hole.first(),
+                                        hole.last(),
+                                        List.of(NO_ARCHIVE_YET),
+                                        true));
+                    } else {
+                        missing.add(hole);
+                    }
+                }
             }
         }
         return new RecoveryWindow(ranges, missing);
+    }
+
+    /// Without an archive, the revisions between two snapshots were never stored, so nothing is
+    /// lost.
+    private static boolean archiveBeganBefore(Range range, List<Backup> bases, LogCatalog log) {
+        long firstBase = range.bases().getFirst();
+        if (log.unread().any()
+                || log.segments(range.lineage()).stream()
+                        .anyMatch(entry -> entry.first() <= firstBase)) {
+            return true;
+        }
+        return bases.stream()
+                .map(Backup::manifest)
+                .filter(base ->
+                        base.lineage().equals(range.lineage()) && base.revision() <= firstBase)
+                .anyMatch(base -> base.source().archivedRevision().isPresent());
     }
 
     /// Returns the range that one snapshot covers: from its compact revision to the end of the run

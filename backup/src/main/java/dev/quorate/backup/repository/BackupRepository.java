@@ -19,6 +19,7 @@ import dev.quorate.backup.catalog.PrunedBackups;
 import dev.quorate.backup.catalog.RecordIndex;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.RetentionHold;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.catalog.UntrustedRecords;
 import dev.quorate.backup.catalog.VerificationRecord;
@@ -610,6 +611,16 @@ public final class BackupRepository {
                 layout.verification(verification),
                 ObjectSource.of(SignedJson.write(verification, key)),
                 PutCondition.IF_ABSENT);
+    }
+
+    /// Stores the acceptance of a backup's key count, in place of any untrusted object of that
+    /// name.
+    public void record(Suspicion.Acceptance acceptance, SigningKey key)
+            throws IOException, InterruptedException {
+        store.put(
+                layout.acceptance(acceptance),
+                ObjectSource.of(SignedJson.write(acceptance, key)),
+                PutCondition.ALWAYS);
     }
 
     /// Returns the verification records, drill records and control plane files that are untrusted

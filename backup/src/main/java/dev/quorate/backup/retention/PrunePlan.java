@@ -2,6 +2,7 @@ package dev.quorate.backup.retention;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog.Orphan;
+import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.LogCatalog;
@@ -24,6 +25,7 @@ import java.util.stream.Stream;
 ///   touched
 /// @param catalogEntries the catalog entries of those backups
 /// @param log the decisions for archive segments
+/// @param expiredGaps the unintended gaps that lie before the recovery window
 /// @param orphans data without a manifest that is old enough to remove
 /// @param before the recovery window now
 /// @param after the recovery window after the prune
@@ -31,11 +33,13 @@ public record PrunePlan(
         RetentionPlan backups,
         Map<RetentionCandidate, Backup> catalogEntries,
         SegmentRetentionPlan log,
+        List<Gap> expiredGaps,
         List<Orphan> orphans,
         RecoveryWindow before,
         RecoveryWindow after) {
     public PrunePlan {
         catalogEntries = Map.copyOf(catalogEntries);
+        expiredGaps = List.copyOf(expiredGaps);
         orphans = List.copyOf(orphans);
     }
 

@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -150,7 +151,10 @@ public final class Pruner {
         Map<RetentionCandidate, Backup> own = ownBackups(catalog);
 
         RetentionPlan backupPlan = policy.plan(own.keySet(), now).upTo(cutoff);
-        SegmentRetentionPlan logPlan = planSegments(own.keySet(), segments, cutoff, now);
+        Instant retainFrom =
+                Collections.min(List.of(policy.windowStart(own.keySet(), now), cutoff));
+        var logPlan = SegmentRetentionPlan.of(policy, own.keySet(), segments, retainFrom, now);
+        List<Gap> expiredGaps = expiredGaps(own.keySet(), segments, retainFrom, now);
         if (scratch.isPresent()) {
             LogCatalog retained = segments.without(logPlan.removed());
             var thinning = new Thinning(own, retained.runs(), history.evidence());
@@ -158,9 +162,9 @@ public final class Pruner {
         }
         List<Catalog.Orphan> orphans = oldOrphans(catalog, now);
 
-        RecoveryWindow before = RecoveryWindow.of(catalog, segments, key.verifyingKey());
+        RecoveryWindow before = RecoveryWindow.ofSelectable(catalog, segments, key.verifyingKey());
         RecoveryWindow after = after(catalog, segments, own, backupPlan, logPlan);
-        var plan = new PrunePlan(backupPlan, own, logPlan, orphans, before, after);
+        var plan = new PrunePlan(backupPlan, own, logPlan, expiredGaps, orphans, before, after);
         requireWindow(plan, now);
         return plan;
     }
@@ -173,11 +177,16 @@ public final class Pruner {
                                 backup -> candidate(backup, catalog), Function.identity()));
     }
 
-    private SegmentRetentionPlan planSegments(
-            Set<RetentionCandidate> own, LogCatalog segments, Instant cutoff, Instant now) {
-        Instant windowStart = policy.windowStart(own, now);
-        Instant retainFrom = windowStart.isBefore(cutoff) ? windowStart : cutoff;
-        return SegmentRetentionPlan.of(policy, own, segments, retainFrom, now);
+    /// No segment may follow such a gap, so the removed segments alone would never pass it.
+    private List<Gap> expiredGaps(
+            Set<RetentionCandidate> own, LogCatalog log, Instant start, Instant now) {
+        return log.unintendedGaps().stream()
+                .filter(gap -> gap.recordedAt().isBefore(start))
+                .filter(gap ->
+                        policy.windowBase(gap.lineage(), own, start, now)
+                                .filter(base -> gap.last() <= base.id().revision())
+                                .isPresent())
+                .toList();
     }
 
     private static List<Catalog.Orphan> oldOrphans(Catalog catalog, Instant now) {
@@ -228,7 +237,10 @@ public final class Pruner {
         if (!backup.level().verified() || catalog.hasUnreadCorruption(backup)) {
             return VerificationState.UNVERIFIED;
         }
-        return backup.manifest().suspect() ? VerificationState.SUSPECT : VerificationState.VERIFIED;
+        if (backup.suspectOnlyByKeyCount()) {
+            return VerificationState.FEWER_KEYS;
+        }
+        return backup.suspect() ? VerificationState.SUSPECT : VerificationState.VERIFIED;
     }
 
     private RecoveryWindow after(
@@ -244,7 +256,8 @@ public final class Pruner {
                 left = left.without(backup);
             }
         }
-        return RecoveryWindow.of(left, segments.without(logPlan.removed()), key.verifyingKey());
+        return RecoveryWindow.ofSelectable(
+                left, segments.without(logPlan.removed()), key.verifyingKey());
     }
 
     /// Checks independently of the retention rules that the recovery window stays intact.
@@ -479,6 +492,7 @@ public final class Pruner {
                     .filter(range -> lineage.base().isPresent() && removesBefore(range, plan))
                     .ifPresent(range -> last.merge(range.lineage(), range.first() - 1, Math::max));
         }
+        plan.expiredGaps().forEach(gap -> last.merge(gap.lineage(), gap.last(), Math::max));
         for (var lost : last.entrySet()) {
             before.pass();
             log.recordRemoved(

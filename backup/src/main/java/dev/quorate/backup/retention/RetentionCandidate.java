@@ -14,6 +14,9 @@ public record RetentionCandidate(
         /// Possibly taken from a cluster that had lost its data. It never supersedes another
         /// backup.
         SUSPECT,
+        /// Suspect only by its key count. It supersedes no backup either, but the archived changes
+        /// after it may have no other base.
+        FEWER_KEYS,
         /// Corrupt, or unreadable during its last verification.
         UNVERIFIED,
         /// Imported from a file. It never supersedes another backup.
@@ -22,6 +25,10 @@ public record RetentionCandidate(
 
     boolean verified() {
         return state == VerificationState.VERIFIED;
+    }
+
+    boolean suspect() {
+        return state == VerificationState.SUSPECT || state == VerificationState.FEWER_KEYS;
     }
 
     /// Returns this candidate as if it had passed verification.

@@ -274,6 +274,14 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
                         .equals(Optional.of(candidate))) {
             return retained(candidate, "base of the %s window".formatted(Text.age(window)));
         }
+        if (candidate.state() == VerificationState.FEWER_KEYS
+                && windowBase(candidate.lineage(), all, chosen.windowStart(), now)
+                        .filter(base -> BY_REVISION.compare(base, candidate) > 0)
+                        .isEmpty()) {
+            return retained(
+                    candidate,
+                    "suspect, but the %s window may need it as a base".formatted(Text.age(window)));
+        }
         if (chosen.daily().contains(candidate)) {
             return retained(
                     candidate, "daily backup (last %s)".formatted(Text.count(daily, "day")));
@@ -288,7 +296,7 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
         var old = ", older than " + Text.age(window);
         return switch (candidate.state()) {
             case VERIFIED -> "not among " + kept() + old;
-            case SUSPECT -> "suspect" + old;
+            case SUSPECT, FEWER_KEYS -> "suspect" + old;
             case UNVERIFIED -> "failed verification" + old;
             case IMPORTED -> "imported, and no longer held";
         };
@@ -310,7 +318,7 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
         return all.stream()
                 .filter(other -> other.lineage().equals(lineage))
                 .max(BY_TIME)
-                .filter(last -> last.state() == VerificationState.SUSPECT)
+                .filter(RetentionCandidate::suspect)
                 .isPresent();
     }
 }

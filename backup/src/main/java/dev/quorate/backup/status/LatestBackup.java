@@ -3,6 +3,7 @@ package dev.quorate.backup.status;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
@@ -101,11 +102,30 @@ public record LatestBackup(
         file(state).write(latest, StateStore.Durability.DEFERRED);
     }
 
+    /// Stops calling the last backup suspect once the catalog of its store no longer does.
+    public static void update(StoredClusterState state, Catalog catalog) throws IOException {
+        Optional<LatestBackup> last = read(state).filter(LatestBackup::suspect);
+        if (last.isPresent()
+                && catalog.backups().stream()
+                        .anyMatch(backup ->
+                                backup.id().toString().equals(last.get().id)
+                                        && !backup.suspect())) {
+            file(state)
+                    .write(
+                            last.get().with(false, last.get().elsewhere),
+                            StateStore.Durability.DEFERRED);
+        }
+    }
+
     private Stream<LatestBackup> ofAllStores() {
         return Stream.concat(Stream.of(alone()), elsewhere.stream());
     }
 
     private LatestBackup alone() {
+        return with(suspect, List.of());
+    }
+
+    private LatestBackup with(boolean isSuspect, List<LatestBackup> otherStores) {
         return new LatestBackup(
                 format,
                 id,
@@ -119,9 +139,9 @@ public record LatestBackup(
                 store,
                 options,
                 level,
-                suspect,
+                isSuspect,
                 Optional.empty(),
-                List.of());
+                otherStores);
     }
 
     /// Returns the last backup that this manager uploaded to a store.

@@ -116,7 +116,7 @@ public record RepositorySummary(
                 levels(catalog, trusted),
                 storedBytes(catalog, log, trusted),
                 restore.map(Duration::toMillis),
-                baseMissing(log, restorable),
+                baseMissing(log, RecoveryWindow.ofSelectable(catalog, log, trusted)),
                 store);
     }
 

@@ -416,13 +416,9 @@ public final class RepositoryCheck {
     private List<RepositoryProblem> ofHistory(StoredHistory history, RecoveryWindow window)
             throws IOException {
         var problems = new ArrayList<RepositoryProblem>();
-        var accepted = new ArrayList<HistoryFindings.Mismatch>();
-        if (local.state().isPresent()) {
-            accepted.addAll(HistoryFindings.accepted(local.state().get()));
-        }
-        for (var gap : history.log().unintendedGaps()) {
+        for (var gap : history.log().openGaps()) {
             var mismatch = HistoryFindings.Mismatch.of(gap);
-            if (gap.mismatch() && !accepted.contains(mismatch)) {
+            if (gap.mismatch()) {
                 var revisions =
                         new MissingRange(
                                 gap.lineage(), gap.first(), gap.last(), List.of(gap.reason()));

@@ -13,11 +13,14 @@ import dev.quorate.Remedy;
 import dev.quorate.backup.archiver.BaseSnapshots.Base;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.log.ChangeLog;
@@ -26,8 +29,11 @@ import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.ChainKeys;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.ObjectSource;
+import dev.quorate.backup.store.PutCondition;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
@@ -36,6 +42,7 @@ import dev.quorate.manager.etcd.WatchClient.StoreRevision;
 import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.manager.etcd.WatchStream.Change;
 import dev.quorate.manager.etcd.WatchStream.Message;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -204,6 +211,96 @@ class ArchiveInterruptionTest {
                 .singleElement()
                 .returns(11L, Gap::first)
                 .returns(49L, Gap::last);
+    }
+
+    @Test
+    void tellsLostRevisionsFromThoseThatOnlyLackASnapshot() throws Exception {
+        revision = 100;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
+        watches.add(watchOf(() -> Optional.of(new Message.Canceled(50, "compacted"))));
+        watches.add(
+                watchOf(() -> {
+                    archiver.stop();
+                    return Optional.of(changed(101));
+                }));
+        archiver.archive();
+        snapshots =
+                (_, _) -> {
+                    throw new IOException("connection reset");
+                };
+        assertThatThrownBy(archiver::takePendingSnapshot).hasMessage("connection reset");
+
+        snapshots = (_, _) -> new Base(LINEAGE, 5_000, 4_000, Instant.EPOCH, PublishedDigest.NONE);
+        archiver.takePendingSnapshot();
+
+        List<Gap> gaps = log.catalog().gaps();
+        assertThat(gaps)
+                .extracting(Gap::first, Gap::last)
+                .containsExactly(tuple(11L, 100L), tuple(101L, 3_999L));
+        assertThat(gaps.getFirst().reason()).contains("compacted at revision 50");
+        assertThat(gaps.getLast().reason()).contains("the changes are archived");
+    }
+
+    @Test
+    void gapEndsAtTheFirstSnapshotAfterAFailedOne() throws Exception {
+        revision = 100;
+        bases.add(new Base(LINEAGE, 10, -1, Instant.EPOCH, PublishedDigest.NONE));
+        watches.add(watchOf(() -> Optional.of(new Message.Canceled(50, "compacted"))));
+        watches.add(
+                watchOf(() -> {
+                    archiver.stop();
+                    return Optional.of(changed(101));
+                }));
+        archiver.archive();
+        snapshots =
+                (_, _) -> {
+                    throw new IOException("connection reset");
+                };
+        assertThatThrownBy(archiver::takePendingSnapshot).hasMessage("connection reset");
+
+        storeScheduledSnapshot(120, 50);
+        storeScheduledSnapshot(5_000, 4_000);
+        archiver.takePendingSnapshot();
+
+        assertThat(log.catalog().gaps())
+                .extracting(Gap::first, Gap::last)
+                .containsExactly(tuple(11L, 49L));
+    }
+
+    /// Stores a manifest and an object of the signed size, which is all that the catalog reads.
+    private void storeScheduledSnapshot(long at, long compactRevision) throws Exception {
+        var digest = new ContentDigest("0".repeat(64), 1);
+        var taken = Instant.EPOCH.plusSeconds(at);
+        var manifest =
+                new Manifest(
+                        "test",
+                        "uid",
+                        LINEAGE,
+                        LINEAGE.clusterId(),
+                        "3.6.16",
+                        "3.6.0",
+                        new Manifest.Source("test-1", new MemberId(1), at),
+                        at,
+                        compactRevision,
+                        10,
+                        42,
+                        digest,
+                        digest,
+                        Optional.empty(),
+                        new Manifest.Auth(false, 1),
+                        "test",
+                        taken,
+                        taken,
+                        List.of(),
+                        new Manifest.Keyspace(
+                                PublishedDigest.NONE, false, new WriterId("0a0b0c0d", "ops1")),
+                        Optional.empty());
+        var layout = new RepositoryLayout("test");
+        store.put(layout.data(manifest), ObjectSource.of(new byte[1]), PutCondition.IF_ABSENT);
+        store.put(
+                layout.manifest(LINEAGE, manifest.id()),
+                ObjectSource.of(SignedJson.write(manifest, key)),
+                PutCondition.IF_ABSENT);
     }
 
     @Test

@@ -4,21 +4,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.quorate.OperatorException;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Suspicion;
+import dev.quorate.backup.catalog.UnreadObjects;
+import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.history.DataLossHeuristicsTest;
+import dev.quorate.certs.SigningKey;
+import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -70,6 +79,31 @@ class LatestBackupTest {
 
         var next = take(40);
         assertThat(next.selectable()).contains(next);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Suspicion.Cause.class)
+    void acceptanceEndsOnlyTheSuspicionOfTheKeyCount(Suspicion.Cause cause) throws Exception {
+        var state = new StoredClusterState(directory);
+        var manifest =
+                DataLossHeuristicsTest.manifest(
+                        new SnapshotStats(START, 10, 1),
+                        List.of(
+                                new Suspicion(Suspicion.Cause.KEY_COUNT, "fewer keys"),
+                                new Suspicion(cause, "any wording")));
+        LatestBackup.write(state, manifest, Optional.empty(), Duration.ZERO, STORE, "x");
+        VerifyingKey key = SigningKey.create().verifyingKey();
+        var accepted =
+                new Backup(manifest, new SignatureStatus.Signed(key), List.of(), false, true, true);
+
+        LatestBackup.update(
+                state,
+                new Catalog("dev", List.of(accepted), List.of(), List.of(), UnreadObjects.NONE));
+
+        boolean ended = cause == Suspicion.Cause.KEY_COUNT;
+        assertThat(accepted.canBeBase(key)).isEqualTo(ended);
+        assertThat(LatestBackup.read(state).orElseThrow().selectable().isPresent())
+                .isEqualTo(ended);
     }
 
     @Test

@@ -47,7 +47,7 @@ class RepositorySummaryTest {
 
     private static Backup backup(SigningKey signer, VerificationRecord... verifications) {
         var signing = new SignatureStatus.Signed(signer.verifyingKey());
-        return new Backup(MANIFEST, signing, List.of(verifications), false, true);
+        return new Backup(MANIFEST, signing, List.of(verifications), false, true, false);
     }
 
     private static RepositorySummary summary(Backup... backups) {
@@ -92,7 +92,7 @@ class RepositorySummaryTest {
     void backupDatedInFutureIsNotNewest() {
         var later = DataLossHeuristicsTest.manifest(new SnapshotStats(day(200), 90, 10), List.of());
         var signing = new SignatureStatus.Signed(OURS.verifyingKey());
-        var ahead = new Backup(later, signing, List.of(), false, true);
+        var ahead = new Backup(later, signing, List.of(), false, true, false);
 
         assertThat(summary(ahead, backup(OURS)).newest())
                 .get()

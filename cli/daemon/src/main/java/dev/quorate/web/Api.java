@@ -80,7 +80,7 @@ public record Api(Services services, LiveStatus live, ActivityService activity) 
             }
             case "/window" -> {
                 try (var scope = services.repositories().openForReading(name, Optional.empty())) {
-                    yield services.backups(scope).window(ProgressListener.NONE);
+                    yield services.backups(scope).restorable(ProgressListener.NONE).window();
                 }
             }
             case "/schedules" -> services.schedules().list(name, ScheduleService.DOCUMENT_RUNS);

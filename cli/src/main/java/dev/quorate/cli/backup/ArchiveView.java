@@ -49,7 +49,8 @@ record ArchiveView(Terminal terminal, Format format, Instant now) {
                         "Gap",
                         Revisions.text(gap.firstRevision(), gap.lastRevision())
                                 + ": "
-                                + Text.printable(gap.reason()));
+                                + Text.printable(gap.reason())
+                                + (gap.acceptedAt().isPresent() ? " (accepted)" : ""));
             }
         }
     }

@@ -1,6 +1,11 @@
 package dev.quorate.cli.backup;
 
+import dev.quorate.Text;
+import dev.quorate.app.backup.Revisions;
+import dev.quorate.app.inventory.AcceptanceService;
 import dev.quorate.app.recovery.SplitBrainService;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.status.ReturnedCopies;
@@ -9,9 +14,11 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.ConfirmOptions;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.util.List;
@@ -25,78 +32,160 @@ import java.util.Optional;
             "Checks the store again, lists what is missing, and ends the BackupsMissing,"
                 + " ArchiveMismatch, HistoryLost, NewLineage, ContinuityUnverified, SplitBrain and"
                 + " OldDataUnexamined conditions. Nothing is deleted, and the backup of a split"
-                + " brain stays held."
+                + " brain stays held. Gaps and mismatches in the archive are accepted in the store,"
+                + " for all machines; restores still refuse their revisions.",
+            "With --backup, accepts only the key count of that suspect backup. Restores then select"
+                    + " it, later backups are compared with it, and pruning resumes."
         },
-        footer = {"  quorate backup accept-loss -c prod"})
+        footer = {
+            "  quorate backup accept-loss -c prod",
+            "  quorate backup accept-loss -c prod --backup 20260302T101500.000Z-4711"
+        })
 public final class BackupAcceptLossCommand extends BaseCommand {
     @Mixin private ClusterOption option;
     @Mixin private ConfirmOptions confirm;
     @Mixin private OutputOptions output;
+
+    @Option(
+            names = "--backup",
+            paramLabel = "ID",
+            description =
+                    "Accept the key count of this suspect backup, after an intended deletion.")
+    private Optional<String> backup = Optional.empty();
+
+    private record KeyCountResult(boolean dryRun, String backup, long keys, boolean accepted) {}
 
     private record Result(
             boolean dryRun,
             Optional<String> missing,
             Optional<String> lostHistory,
             List<String> mismatches,
+            List<String> gaps,
             List<String> oldData) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var terminal = terminal();
         try (var cluster = clusters().open(option.required())) {
-            var service = services().inventory(cluster);
-            var inventory = service.scan();
-            var loss = inventory.loss();
-            loss.ifPresent(text -> terminal.note("Missing from the backup store: " + text));
-            var lineage = service.afterLostHistory();
-            var history = lineage.flatMap(CurrentLineage::lost).map(CurrentLineage.Point::text);
-            history.ifPresent(
-                    end -> terminal.note("Missing from the cluster: the history up to " + end));
-            if (history.isEmpty()) {
-                history = lineage.flatMap(CurrentLineage::previous);
-                history.ifPresent(old ->
-                        terminal.note(
-                                "Missing from the cluster: any writes in lineage %s that its owner has rolled back"
-                                        .formatted(old)));
-            }
-            lineage.flatMap(CurrentLineage::unverified)
-                    .ifPresent(doubt ->
-                            terminal.note("May be missing from the cluster: " + doubt.message()));
-            var mismatches =
-                    service.openMismatches().stream().map(HistoryFindings.Mismatch::text).toList();
-            mismatches.forEach(text -> terminal.note("Not used for restores: " + text));
-            SplitBrainService splitBrains = services().splitBrains(terminal);
-            // Whatever can be saved is saved before the operator gives it up.
-            ReturnedCopies returned =
-                    confirm.dryRun
-                            ? splitBrains.find(cluster)
-                            : splitBrains.examine(cluster, caller(), terminal);
-            List<String> oldData = returned.describeOpen();
-            oldData.forEach(terminal::warning);
-            var found =
-                    !mismatches.isEmpty()
-                            || !oldData.isEmpty()
-                            || loss.isPresent()
-                            || lineage.isPresent();
-            var accept = found && !confirm.dryRun;
-            if (accept) {
-                terminal.confirm(confirm, "Stop reporting this loss");
-                service.acceptLoss(inventory, lineage, caller());
-                splitBrains.accept(cluster, returned, caller());
-            }
-            String text;
-            if (accept) {
-                text = "The loss is accepted.";
-            } else if (found) {
-                text = "Nothing was changed.";
+            if (backup.isPresent()) {
+                acceptKeyCount(cluster, backup.get());
             } else {
-                text = "Nothing is missing.";
+                acceptLosses(cluster);
             }
-            terminal.print(
-                    new Result(confirm.dryRun, loss, history, mismatches, oldData),
-                    output.format,
-                    _ -> terminal.data(text));
             return ExitCode.DONE;
         }
+    }
+
+    private void acceptKeyCount(Cluster cluster, String id)
+            throws IOException, InterruptedException {
+        var terminal = terminal();
+        AcceptanceService service = services().acceptances(cluster);
+        Backup named = service.findKeyCount(id);
+        String text;
+        if (named.suspect()) {
+            terminal.note(
+                    "Backup %s is suspect: %s"
+                            .formatted(
+                                    named.id(),
+                                    Text.printable(named.suspicions().getFirst().message())));
+            terminal.note(
+                    "Once it is accepted, --latest restores the data without the deleted keys, and"
+                            + " earlier backups expire again.");
+            text = "Nothing was changed.";
+        } else {
+            text = "Backup %s is not suspect.".formatted(named.id());
+        }
+        boolean accept = named.suspect() && !confirm.dryRun;
+        if (accept) {
+            terminal.confirm(
+                    confirm,
+                    "Accept that the cluster has " + Text.count(named.manifest().keys(), "key"));
+            service.acceptKeyCount(named, caller(), terminal);
+            text = "The key count of backup %s is accepted.".formatted(named.id());
+        }
+        String line = text;
+        terminal.print(
+                new KeyCountResult(
+                        confirm.dryRun, named.id().toString(), named.manifest().keys(), accept),
+                output.format,
+                _ -> terminal.data(line));
+        suggestKeyCount(service);
+    }
+
+    /// A later backup can be suspect because of the same deletion.
+    private void suggestKeyCount(AcceptanceService service) throws IOException {
+        if (!confirm.dryRun) {
+            service.awaitingAcceptance().map(Backup::acceptKeyCount).ifPresent(terminal()::next);
+        }
+    }
+
+    private void acceptLosses(Cluster cluster) throws IOException, InterruptedException {
+        var terminal = terminal();
+        var service = services().inventory(cluster);
+        var inventory = service.scan();
+        var loss = inventory.loss();
+        loss.ifPresent(text -> terminal.note("Missing from the backup store: " + text));
+        var lineage = service.afterLostHistory();
+        var history = lineage.flatMap(CurrentLineage::lost).map(CurrentLineage.Point::text);
+        history.ifPresent(
+                end -> terminal.note("Missing from the cluster: the history up to " + end));
+        if (history.isEmpty()) {
+            history = lineage.flatMap(CurrentLineage::previous);
+            history.ifPresent(old ->
+                    terminal.note(
+                            "Missing from the cluster: any writes in lineage %s that its owner has rolled back"
+                                    .formatted(old)));
+        }
+        lineage.flatMap(CurrentLineage::unverified)
+                .ifPresent(doubt ->
+                        terminal.note("May be missing from the cluster: " + doubt.message()));
+        AcceptanceService acceptances = services().acceptances(cluster);
+        List<Gap> open = acceptances.openGaps();
+        List<String> gaps =
+                open.stream()
+                        .filter(gap -> !gap.mismatch())
+                        .map(BackupAcceptLossCommand::describe)
+                        .toList();
+        gaps.forEach(text -> terminal.note("Missing from the archive: " + text));
+        var mismatches =
+                open.stream()
+                        .filter(Gap::mismatch)
+                        .map(gap -> HistoryFindings.Mismatch.of(gap).text())
+                        .toList();
+        mismatches.forEach(text -> terminal.note("Not used for restores: " + text));
+        SplitBrainService splitBrains = services().splitBrains(terminal);
+        // Whatever can be saved is saved before the operator gives it up.
+        ReturnedCopies returned =
+                confirm.dryRun
+                        ? splitBrains.find(cluster)
+                        : splitBrains.examine(cluster, caller(), terminal);
+        List<String> oldData = returned.describeOpen();
+        oldData.forEach(terminal::warning);
+        var found =
+                !open.isEmpty() || !oldData.isEmpty() || loss.isPresent() || lineage.isPresent();
+        var accept = found && !confirm.dryRun;
+        if (accept) {
+            terminal.confirm(confirm, "Stop reporting this loss");
+            service.acceptLoss(inventory, lineage, caller());
+            splitBrains.accept(cluster, returned, caller());
+            acceptances.acceptGaps(open, caller(), terminal);
+        }
+        String text;
+        if (accept) {
+            text = "The loss is accepted.";
+        } else if (found) {
+            text = "Nothing was changed.";
+        } else {
+            text = "Nothing is missing.";
+        }
+        terminal.print(
+                new Result(confirm.dryRun, loss, history, mismatches, gaps, oldData),
+                output.format,
+                _ -> terminal.data(text));
+        suggestKeyCount(acceptances);
+    }
+
+    private static String describe(Gap gap) {
+        return "%s (%s)"
+                .formatted(Revisions.text(gap.first(), gap.last()), Text.printable(gap.reason()));
     }
 }

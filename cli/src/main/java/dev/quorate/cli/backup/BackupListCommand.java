@@ -7,6 +7,7 @@ import dev.quorate.Text;
 import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.StoredCluster;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.cli.output.Table;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Command;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /// Lists the backups in a store.
 @Command(
@@ -49,6 +51,10 @@ public final class BackupListCommand extends RepositoryCommand {
                                 + " no manifest: a backup is in progress or was interrupted.");
             }
             warnOf(catalog.unread());
+            Optional<Backup> suspect = scope.trustedKey().flatMap(catalog::awaitingAcceptance);
+            if (suspect.isPresent()) {
+                suggestAcceptance(scope, suspect.get());
+            }
             return catalog.unreadable().isEmpty() && !catalog.unread().any()
                     ? ExitCode.DONE
                     : ExitCode.WARNINGS;

@@ -48,9 +48,10 @@ public final class BackupNowCommand extends RepositoryCommand {
             backup.suspicions().forEach(text -> terminal.warning("the backup is suspect: " + text));
             terminal.print(
                     backup, output.format, _ -> BackupView.summary(backup).forEach(terminal::data));
-            var suspect = backup.source().manifest().suspect();
+            var suspect = backup.source().suspect();
             if (suspect) {
                 suggestOlderBackup(service, scope.name());
+                suggestAcceptance(scope, backup.source());
             }
             return suspect || !created.warnings().isEmpty() ? ExitCode.WARNINGS : ExitCode.DONE;
         }

@@ -70,6 +70,7 @@ public final class BackupShowCommand extends RepositoryCommand {
                     new BackupService.Details(backup, contents),
                     output.format,
                     this::printContents);
+            suggestAcceptance(scope, backup.source());
             return backup.trusted() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }

@@ -2,12 +2,16 @@ package dev.quorate.cli.backup;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ArchiveService;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.WindowInfo;
 import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -27,22 +31,15 @@ import java.util.Optional;
                 + " CONFIRMED is the revision up to which snapshots have confirmed the archive.",
             "Exits with code 3 if nothing can be restored, the cluster was rolled back, or there is"
                 + " a suspicious object, a mismatch, an undecided fork or a gap that retention did"
-                + " not cause."
+                + " not cause. A gap or a mismatch counts until it is accepted or leaves the"
+                + " retention."
         },
         footer = {
             "  quorate backup status -c prod",
             "  quorate backup status -c prod --store s3://etcd-backups"
         })
 public final class BackupStatusCommand extends RepositoryCommand {
-    private record Result(@JsonUnwrapped WindowInfo window, ArchiveService.Status archive) {
-        boolean healthy() {
-            // The window shows only the gaps that lie between two ranges.
-            return archive.gaps().stream().allMatch(ArchiveService.GapInfo::intended)
-                    && window.healthy()
-                    && !window.items().isEmpty()
-                    && !archive.rolledBack();
-        }
-    }
+    private record Result(@JsonUnwrapped WindowInfo window, ArchiveService.Status archive) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -51,7 +48,8 @@ public final class BackupStatusCommand extends RepositoryCommand {
             localRecords(option.name).ifPresent(this::printLocal);
         }
         try (var scope = openForReading()) {
-            WindowInfo window = services().backups(scope).window(terminal());
+            BackupService.Restorable restorable = services().backups(scope).restorable(terminal());
+            WindowInfo window = restorable.window();
             var result = new Result(window, services().archive(scope).status());
             terminal().print(result, output.format, this::print);
             window.unusable().forEach(object -> terminal().warning(object.warning()));
@@ -63,8 +61,64 @@ public final class BackupStatusCommand extends RepositoryCommand {
                                         + " cluster");
                 scope.cluster().ifPresent(cluster -> suggestChoice(window, cluster.name()));
             }
-            return result.healthy() ? ExitCode.DONE : ExitCode.WARNINGS;
+            if (restorable.suspect().isPresent()) {
+                warnOfSuspect(scope, restorable.suspect().get());
+            }
+            Remedy next = nextSteps(scope, restorable, result.archive());
+            next.ifAny().ifPresent(this::suggest);
+            return next.isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
+    }
+
+    private void warnOfSuspect(BackupScope scope, Backup backup) throws IOException {
+        terminal()
+                .warning(
+                        "backup %s is suspect: %s; --latest skips it, but --to-revision and --to-time can use it"
+                                .formatted(
+                                        backup.id(),
+                                        Text.printable(backup.suspicions().getFirst().message())));
+        suggestAcceptance(scope, backup);
+    }
+
+    /// Returns a step for each problem. The exit code follows from the steps, so it always has one.
+    private static Remedy nextSteps(
+            BackupScope scope, BackupService.Restorable restorable, ArchiveService.Status archive)
+            throws IOException {
+        String cluster = scope.name();
+        Remedy steps = Remedy.NONE;
+        WindowInfo window = restorable.window();
+        if (!window.healthy()) {
+            boolean onlyForked = !window.branches().isEmpty() && window.unusable().isEmpty();
+            if (onlyForked && scope.clusterExists()) {
+                steps = Subcommand.CLUSTER_STATUS.on(cluster).comment("explains the branches");
+            } else {
+                steps = Subcommand.BACKUP_VERIFY.on(cluster).comment("lists the problems");
+            }
+        }
+        if (window.items().isEmpty() || archive.rolledBack()) {
+            if (scope.clusterExists()) {
+                steps =
+                        steps.then(
+                                Subcommand.BACKUP_NOW
+                                        .on(cluster)
+                                        .comment("stores the cluster's current data"));
+            } else {
+                steps =
+                        steps.then(
+                                Subcommand.BACKUP_LIST
+                                        .on(cluster)
+                                        .comment("shows why no backup is usable"));
+            }
+        }
+        if (!restorable.openGaps().isEmpty()) {
+            String where = scope.isConfiguredStore() ? "" : "on the cluster's manager; ";
+            steps =
+                    steps.then(
+                            Subcommand.BACKUP_ACCEPT_LOSS
+                                    .on(cluster)
+                                    .comment(where + "stops reporting the lost revisions"));
+        }
+        return steps;
     }
 
     private void printLocal(BackupStatus local) {

@@ -74,7 +74,7 @@ public final class BackupView {
         if (backup.held()) {
             notes.add("held");
         }
-        if (backup.source().manifest().suspect()) {
+        if (backup.source().suspect()) {
             notes.add("suspect");
         }
         return String.join(",", notes);

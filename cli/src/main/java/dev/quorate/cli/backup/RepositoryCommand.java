@@ -3,6 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
@@ -56,6 +57,13 @@ abstract class RepositoryCommand extends BaseCommand {
     /// Suggests a restore of a backup. The plan prints the complete command, with a destination.
     final void suggestRestore(String cluster, String id) {
         suggest(Subcommand.RESTORE_PLAN.on(cluster).with("--to-snapshot", id));
+    }
+
+    /// Suggests accepting a backup's key count, if that is its only suspicion.
+    final void suggestAcceptance(BackupScope scope, Backup backup) throws IOException {
+        if (scope.isConfiguredStore()) {
+            backup.acceptKeyCount().ifAny().ifPresent(terminal()::next);
+        }
     }
 
     /// Warns that the result lacks objects that the store did not return.

@@ -52,7 +52,8 @@ class BackupViewTest {
                                 verification(
                                         VerificationLevel.STRUCTURE, Optional.empty(), SUMMER)),
                         false,
-                        true);
+                        true,
+                        false);
         var services = new Shell(directory.resolve("home")).environment().services();
         try (var cluster = services.clusters().registry().open("dev");
                 var scope = BackupScope.openConfigured(Stores::open, cluster)) {

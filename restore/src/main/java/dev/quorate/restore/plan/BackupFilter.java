@@ -15,6 +15,13 @@ import java.util.function.Predicate;
 
 /// Rejects backups that must not be restored, with an error that says why.
 record BackupFilter(RestorableCatalog catalog) {
+    /// @throws OperatorException if no backup can be the base of a named revision or time
+    void requireAnyBase() {
+        if (catalog.lineages().isEmpty()) {
+            requireAny();
+        }
+    }
+
     /// @throws OperatorException if no backup is usable
     void requireAny() {
         if (catalog.usable().isEmpty()) {

@@ -3,11 +3,13 @@ package dev.quorate.restore.plan;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Lists the warnings about a restore chain that the operator should read before restoring.
 final class ChainWarnings {
@@ -21,7 +23,8 @@ final class ChainWarnings {
                     "The backup is verified only at level %s. Its structure is checked after the download."
                             .formatted(base.level().text()));
         }
-        base.manifest().suspicions().forEach(suspicion -> warnings.add(suspicion.message()));
+        suspect(base, warnings);
+        newerPoints(catalog, chain, warnings);
         if (chain.truncates()) {
             warnings.add(
                     "No earlier backup reaches revision %d, so a later backup (revision %d) is truncated to it."
@@ -59,6 +62,45 @@ final class ChainWarnings {
         return warnings;
     }
 
+    private static void suspect(Backup base, List<String> warnings) {
+        for (Suspicion suspicion : base.suspicions()) {
+            warnings.add("Backup %s is suspect: %s.".formatted(base.id(), suspicion.message()));
+        }
+        if (base.suspectOnlyByKeyCount()) {
+            warnings.add(howToAccept(base));
+        }
+    }
+
+    /// Warns if the point of `--latest` is not the newest, because later ones need a suspect
+    /// backup.
+    private static void newerPoints(
+            RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
+        if (catalog.newestRange()
+                .filter(latest ->
+                        latest.lineage().equals(chain.lineage())
+                                && latest.last() == chain.revision())
+                .isEmpty()) {
+            return;
+        }
+        Range newest = catalog.window().newest().getFirst();
+        Optional<Backup> base =
+                catalog.chain(newest.lineage(), newest.last()).map(RestoreChain::base);
+        if (base.isPresent() && base.get().suspect()) {
+            warnings.add(
+                    "Newer points exist, but --latest skips their backup %s: %s. To restore the newest, use --to-revision %s@%d."
+                            .formatted(
+                                    base.get().id(),
+                                    base.get().suspicions().getFirst().message(),
+                                    newest.lineage(),
+                                    newest.last()));
+            warnings.add(howToAccept(base.get()));
+        }
+    }
+
+    private static String howToAccept(Backup suspect) {
+        return "To accept the key count, run: " + suspect.acceptKeyCount().text();
+    }
+
     private static void unconfirmed(
             RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         var mismatch =
@@ -86,7 +128,7 @@ final class ChainWarnings {
     private static void replaced(
             RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         var keys = chain.base().manifest().keys();
-        catalog.window().newest().stream()
+        catalog.selectableWindow().newest().stream()
                 .dropWhile(range -> !range.lineage().equals(chain.lineage()))
                 .skip(1)
                 .filter(before -> keys < lastKeys(catalog, before) / 2)
@@ -156,7 +198,7 @@ final class ChainWarnings {
         var last = chain.segments().isEmpty() ? null : chain.segments().getLast().segment().auth();
         // The archiver notices a change only seconds later, so the next snapshot is evidence too.
         var next =
-                catalog.usable(chain.lineage()).stream()
+                catalog.bases(chain.lineage()).stream()
                         .map(Backup::manifest)
                         .filter(later -> later.revision() >= chain.revision())
                         .filter(later -> later.takenAt().isAfter(chain.base().manifest().takenAt()))

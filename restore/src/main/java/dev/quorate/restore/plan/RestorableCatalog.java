@@ -78,8 +78,16 @@ public record RestorableCatalog(
 
     /// Returns the usable backups of a lineage, ordered by revision.
     public List<Backup> usable(LineageId lineage) {
-        return usable().stream()
-                .filter(backup -> backup.lineage().equals(lineage))
+        return bases(lineage).stream().filter(this::usable).toList();
+    }
+
+    /// Returns the backups of a lineage from which a named revision or time may start, ordered by
+    /// revision; see [Backup#canBeBase].
+    List<Backup> bases(LineageId lineage) {
+        return backups.backups().stream()
+                .filter(backup ->
+                        backup.lineage().equals(lineage)
+                                && trusted.filter(backup::canBeBase).isPresent())
                 .sorted(Comparator.comparingLong(backup -> backup.manifest().revision()))
                 .toList();
     }
@@ -91,6 +99,12 @@ public record RestorableCatalog(
 
     public RecoveryWindow window() {
         return trusted.map(key -> RecoveryWindow.of(backups, log, key))
+                .orElse(new RecoveryWindow(List.of(), List.of()));
+    }
+
+    /// Returns the revisions that need no suspect backup.
+    RecoveryWindow selectableWindow() {
+        return trusted.map(key -> RecoveryWindow.ofSelectable(backups, log, key))
                 .orElse(new RecoveryWindow(List.of(), List.of()));
     }
 
@@ -169,9 +183,9 @@ public record RestorableCatalog(
                 .filter(mark -> log.lastRevision(mark.lineage()) < mark.revision());
     }
 
-    /// Returns the range that ends at the latest restorable point of all lineages.
+    /// Returns the range that ends at the latest point that needs no suspect backup.
     Optional<Range> newestRange() {
-        return window().newest().stream().findFirst();
+        return selectableWindow().newest().stream().findFirst();
     }
 
     /// Returns the chain to the latest restorable point, if any.
@@ -182,7 +196,8 @@ public record RestorableCatalog(
     /// Returns the best chain to a revision. It prefers the snapshot with the latest users and
     /// roles, which are not archived, then the highest verification level, then the nearest
     /// revision. If no earlier snapshot reaches the revision, it truncates a later one that still
-    /// has the history.
+    /// has the history. A snapshot with a suspect key count is the last resort.
+
     public Optional<RestoreChain> chain(LineageId lineage, long revision) {
         if (log.mismatchAllowed()) {
             return withLog(log.withMismatchAllowed(false))
@@ -193,7 +208,10 @@ public record RestorableCatalog(
     }
 
     private Optional<RestoreChain> bestChain(LineageId lineage, long revision) {
-        var bases = usable(lineage);
+        return bestChain(usable(lineage), revision).or(() -> bestChain(bases(lineage), revision));
+    }
+
+    private Optional<RestoreChain> bestChain(List<Backup> bases, long revision) {
         return bases.stream()
                 .filter(base -> base.manifest().revision() <= revision)
                 .flatMap(base -> from(base, revision).stream())

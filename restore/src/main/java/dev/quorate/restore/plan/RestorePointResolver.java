@@ -48,7 +48,10 @@ public record RestorePointResolver(
     ///   corrupt
     public Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
         var filter = new BackupFilter(catalog);
-        if (!(target instanceof RestoreTarget.Snapshot || target instanceof RestoreTarget.File)) {
+        if (target instanceof RestoreTarget.Revision || target instanceof RestoreTarget.Time) {
+            filter.requireAnyBase();
+        } else if (!(target instanceof RestoreTarget.Snapshot
+                || target instanceof RestoreTarget.File)) {
             filter.requireAny();
         }
         return switch (target) {
@@ -85,7 +88,7 @@ public record RestorePointResolver(
     /// now.
     public RestorePoint resume(RestoreTarget target, LineageId lineage, long revision)
             throws IOException {
-        new BackupFilter(catalog).requireAny();
+        new BackupFilter(catalog).requireAnyBase();
         return at(
                         target,
                         lineage,

@@ -52,7 +52,7 @@ final class TimeEvidence {
             RestorableCatalog catalog, LineageId lineage, LogSearch log, Instant time, Instant now)
             throws IOException {
         var evidence = new TimeEvidence(catalog.segments(lineage), log, time, now);
-        for (var backup : catalog.usable(lineage)) {
+        for (var backup : catalog.bases(lineage)) {
             // Higher revisions were written while the snapshot was taken.
             long barrier = backup.manifest().source().barrierRevision();
             evidence.snapshots.merge(

@@ -139,7 +139,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
 
     /// Returns the points at which the cluster's revision is known: segment ends and snapshots.
     private Stream<Point> points(LineageId lineage) {
-        List<Backup> bases = catalog.usable(lineage);
+        List<Backup> bases = catalog.bases(lineage);
         return Stream.concat(
                 catalog.segments(lineage).stream()
                         .map(entry ->

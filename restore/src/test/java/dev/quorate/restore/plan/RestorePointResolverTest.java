@@ -273,7 +273,7 @@ class RestorePointResolverTest {
 
     @Test
     void refusesLatestWhenDataOfNewestBackupIsMissing() throws Exception {
-        var newest = new Backup(manifest(2, List.of()), by(OURS), List.of(), false, false);
+        var newest = new Backup(manifest(2, List.of()), by(OURS), List.of(), false, false, false);
 
         var refusal =
                 refusal(among(ours(), backup(1, by(OURS)), newest), new RestoreTarget.Latest());

@@ -35,6 +35,7 @@ final class PlanBugs {
                                 .toList()),
                 plan.catalogEntries(),
                 plan.log(),
+                plan.expiredGaps(),
                 plan.orphans(),
                 plan.before(),
                 plan.after());

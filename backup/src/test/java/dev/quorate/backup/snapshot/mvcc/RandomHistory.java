@@ -86,6 +86,15 @@ public final class RandomHistory {
         }
     }
 
+    /// Adds a revision that deletes all but a number of keys.
+    void deleteAllBut(int keys) {
+        revision++;
+        int sub = 0;
+        for (var key : alive.keySet().stream().sorted().skip(keys).toList()) {
+            change(sub++, key, true, "");
+        }
+    }
+
     /// Returns a history that is the same up to a revision and diverges after it.
     RandomHistory fork(long atRevision, Random further) {
         var fork = new RandomHistory(further, 0, 1, leases);

@@ -47,6 +47,11 @@ public final class SmallEtcd {
         times.add(at);
     }
 
+    public void deleteAllBut(Instant at, int keys) {
+        history.deleteAllBut(keys);
+        times.add(at);
+    }
+
     public void compact(long revision) {
         compactRevision = Math.max(compactRevision, revision);
     }

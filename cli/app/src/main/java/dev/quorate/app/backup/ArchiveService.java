@@ -68,6 +68,7 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
             long lastRevision,
             String reason,
             Instant recordedAt,
+            Optional<Instant> acceptedAt,
             @JsonIgnore boolean intended) {}
 
     public Status status() throws IOException, InterruptedException {
@@ -151,6 +152,7 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                 gap.last(),
                 gap.reason(),
                 gap.recordedAt(),
+                gap.acceptedAt(),
                 intended);
     }
 }

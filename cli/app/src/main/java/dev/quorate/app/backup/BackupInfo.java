@@ -114,7 +114,7 @@ public record BackupInfo(
                                                 .isPresent()
                                 ? Optional.of(key.fingerprint())
                                 : Optional.empty()),
-                manifest.suspicions().stream().map(Suspicion::message).toList(),
+                backup.suspicions().stream().map(Suspicion::message).toList(),
                 backup);
     }
 

@@ -17,12 +17,15 @@ import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
+import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.format.SignatureStatus;
+import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.CurrentLineage;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryLedger;
+import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.inspect.ContentReader;
 import dev.quorate.backup.inspect.PathDepth;
 import dev.quorate.backup.snapshot.SnapshotFile;
@@ -290,10 +293,20 @@ public record BackupService(InstantSource clock, BackupScope scope) {
         }
     }
 
+    /// What can be restored, and the losses that an operator can accept.
+    ///
+    /// @param suspect the newest backup, if only its key count keeps `--latest` from using it
+    public record Restorable(WindowInfo window, List<Gap> openGaps, Optional<Backup> suspect) {}
+
     /// Returns the revisions that can be restored from the store.
-    public WindowInfo window(ProgressListener progress) throws IOException {
+    public Restorable restorable(ProgressListener progress) throws IOException {
         try (var _ = progress.task(READING)) {
-            return WindowInfo.of(scope.branches(), scope.ownLineage());
+            Branches branches = scope.branches();
+            StoredHistory main = branches.main();
+            return new Restorable(
+                    WindowInfo.of(branches, scope.ownLineage()),
+                    main.openGaps(clock.instant()),
+                    main.backups().awaitingAcceptance(main.trusted()));
         }
     }
 

@@ -24,8 +24,7 @@ import java.util.Optional;
 /// @param items the ranges of all branches
 /// @param latest the lineage that `--latest` restores; empty while a fork is undecided
 /// @param branches empty unless the store has several histories
-/// @param healthy false if there is an unintended gap, a mismatch, an undecided fork or a
-///   suspicious object in the archive
+/// @param healthy false if there is an undecided fork or a suspicious object in the archive
 public record WindowInfo(
         List<Range> items,
         Optional<String> latest,
@@ -150,12 +149,7 @@ public record WindowInfo(
                         .toList(),
                 Unusable.of(log),
                 main.unread(),
-                decided
-                        && !main.unread().any()
-                        && !ownUnused
-                        && mismatches.isEmpty()
-                        && log.problems().isEmpty()
-                        && window.missing().stream().allMatch(MissingRange::intended));
+                decided && !main.unread().any() && !ownUnused && log.problems().isEmpty());
     }
 
     /// Orders lineages by time, and the ranges within each by revision.

@@ -9,10 +9,10 @@ import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.CurrentLineage;
-import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.backup.status.StoreInventory;
@@ -59,6 +59,7 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
             var own = new HistoryLedger(cluster.state(), opened.address().identity());
             own.updateFindings(all, listedAt, cluster.clock());
             recordSplitBrains(opened.repository(), all.backups(), key);
+            LatestBackup.update(cluster.state(), all.backups());
             var history = Branches.of(all).seenFrom(own.lastLineage());
             var catalog = history.backups();
             var log = history.log();
@@ -137,16 +138,6 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
                                 || lineage.unverified().isPresent());
     }
 
-    /// Returns the mismatches in the last scan that no operator has accepted.
-    public List<HistoryFindings.Mismatch> openMismatches() throws IOException {
-        var findings = findings();
-        return findings.isPresent() ? findings.get().openMismatches(cluster.state()) : List.of();
-    }
-
-    private Optional<HistoryFindings> findings() throws IOException {
-        return HistoryLedger.findings(cluster.state());
-    }
-
     public void acceptLoss(StoreInventory scanned, Optional<CurrentLineage> history, Caller caller)
             throws IOException, InterruptedException {
         if (history.isPresent()) {
@@ -159,10 +150,7 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
                 HistoryLedger.of(cluster).accept(history.get());
             }
         }
-        var findings = findings();
-        if (findings.isPresent()) {
-            findings.get().acceptMismatches(cluster.state());
-        }
+
         scanned.acceptLoss(cluster.state());
     }
 }

@@ -55,7 +55,7 @@ public record StoreListing(
                 manifest.revision(),
                 manifest.takenAt(),
                 backup.level().text(),
-                manifest.suspect(),
+                backup.suspect(),
                 manifest.stored().bytes());
     }
 

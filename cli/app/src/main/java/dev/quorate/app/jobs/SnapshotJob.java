@@ -57,7 +57,10 @@ record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
             return Outcome.warning(
                     "backup %s is suspect: %s"
                             .formatted(manifest.id(), manifest.suspicions().getFirst()),
-                    Subcommand.BACKUP_SHOW.on(manifest.cluster()).with(manifest.id()));
+                    Subcommand.BACKUP_SHOW
+                            .on(manifest.cluster())
+                            .with(manifest.id())
+                            .then(manifest.acceptKeyCount()));
         }
         var damaged = captured.corruptSource();
         if (damaged.isPresent()) {

@@ -250,7 +250,7 @@ public record FactReader(
                 HistoryLedger.current(state),
                 ArchiveWatermark.read(state),
                 findings.map(HistoryFindings::branches).orElse(List.of()),
-                findings.isPresent() ? findings.get().openMismatches(state) : List.of(),
+                findings.map(HistoryFindings::mismatches).orElse(List.of()),
                 DataComparison.file(state).readIfValid(),
                 ReturnedCopies.read(state, view),
                 mostVoters(spec));

@@ -34,6 +34,7 @@ import dev.quorate.app.doctor.Doctor;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
+import dev.quorate.app.inventory.AcceptanceService;
 import dev.quorate.app.inventory.InventoryService;
 import dev.quorate.app.jobs.DrillJob;
 import dev.quorate.app.jobs.Jobs;
@@ -248,6 +249,10 @@ public final class Services {
 
     public InventoryService inventory(Cluster cluster) {
         return new InventoryService(ports.stores(), cluster);
+    }
+
+    public AcceptanceService acceptances(Cluster cluster) {
+        return new AcceptanceService(ports.stores(), cluster);
     }
 
     public Jobs jobs(ClusterReconciler.Binaries binaries, AgeIdentities identities)

@@ -172,7 +172,8 @@ class RestoredSpecTest {
                         new SignatureStatus.Unsigned(),
                         List.of(),
                         false,
-                        true);
+                        true,
+                        false);
         var choice =
                 new RestorePoint(
                         new RestoreTarget.Latest(),

@@ -1,0 +1,121 @@
+package dev.quorate.app.inventory;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Subcommand;
+import dev.quorate.app.Caller;
+import dev.quorate.app.ProgressListener;
+import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.Suspicion;
+import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.status.LatestBackup;
+import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.state.ClusterEvent;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// Signs in the configured store that an operator has accepted a loss, so that all machines agree.
+public record AcceptanceService(StoreOpener stores, Cluster cluster) {
+    /// Returns the gaps and mismatches that `backup status` reports as problems.
+    public List<Gap> openGaps() throws IOException {
+        return history().openGaps(cluster.clock().instant());
+    }
+
+    /// Returns the newest backup if only its key count keeps it from being selected.
+    public Optional<Backup> awaitingAcceptance() throws IOException {
+        return history().backups().awaitingAcceptance(trusted());
+    }
+
+    private StoredHistory history() throws IOException {
+        try (var opened = ClusterStore.open(stores, cluster)) {
+            return Branches.of(
+                            StoredHistory.read(opened.repository(), opened.log(cluster), trusted()))
+                    .main();
+        }
+    }
+
+    /// Stops reporting the gaps. Restores still refuse their revisions.
+    public void acceptGaps(List<Gap> gaps, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (gaps.isEmpty()) {
+            return;
+        }
+        try (var opened = ClusterStore.open(stores, cluster)) {
+            for (Gap gap : gaps) {
+                opened.log(cluster).accept(gap, cluster.clock().instant(), cluster.pki().signer());
+                journal(
+                        "the loss of revisions %d to %d was accepted"
+                                .formatted(gap.first(), gap.last()),
+                        caller);
+            }
+        } catch (OperatorException failed) {
+            throw failed.withUnchanged(
+                    "Some gaps are not accepted yet. Any other loss is accepted.");
+        }
+        refreshStatus(progress);
+    }
+
+    /// Returns the backup with this ID or ID prefix.
+    ///
+    /// @throws OperatorException [ErrorCode#UNSAFE] if it would be unusable even with an accepted
+    ///   key count
+    public Backup findKeyCount(String id) throws IOException {
+        Backup backup;
+        try (var opened = ClusterStore.open(stores, cluster)) {
+            backup = opened.repository().catalog().find(id, Optional.of(trusted()));
+        }
+        if (!backup.canBeBase(trusted())) {
+            String cause =
+                    backup.suspicions().stream()
+                            .filter(Suspicion::disputes)
+                            .map(Suspicion::message)
+                            .findFirst()
+                            .orElse("it is corrupt, imported, or not signed by this cluster's key");
+            throw ErrorCode.UNSAFE.error(
+                    "cannot accept backup %s, because only a key count can be accepted: %s"
+                            .formatted(backup.id(), cause),
+                    Subcommand.BACKUP_SHOW.on(cluster.name()).with(backup.id()));
+        }
+        return backup;
+    }
+
+    /// Makes a backup selectable, and thereby the one whose key count later backups are compared
+    /// with.
+    public void acceptKeyCount(Backup backup, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
+        try (var opened = ClusterStore.open(stores, cluster)) {
+            var acceptance =
+                    Suspicion.Acceptance.of(
+                            backup.manifest(), caller.user(), cluster.clock().instant());
+            opened.repository().record(acceptance, cluster.pki().signer());
+            LatestBackup.update(cluster.state(), opened.repository().catalog());
+        }
+        journal("the key count of backup %s was accepted".formatted(backup.id()), caller);
+        refreshStatus(progress);
+    }
+
+    private void journal(String message, Caller caller) throws IOException {
+        cluster.state()
+                .append(
+                        ClusterEvent.of(
+                                cluster.clock().instant(),
+                                "accepted-loss",
+                                message,
+                                caller.user()));
+    }
+
+    private void refreshStatus(ProgressListener progress) throws IOException {
+        new InventoryService(stores, cluster).refresh(cluster.backupStore(), progress);
+    }
+
+    private VerifyingKey trusted() throws IOException {
+        return cluster.pki().signer().verifyingKey();
+    }
+}
