@@ -34,6 +34,20 @@ class GapScenariosTest {
     }
 
     @Test
+    void refusesToAcceptAnotherSuspicionThanTheKeyCount() throws IOException {
+        Story.play(story -> {
+            story.deployment.wrongHashOn = 2;
+            var taken = story.run("backup now -o json").expect(3);
+            assertThat(taken.err()).doesNotContain("accept-loss");
+
+            var refused =
+                    story.run("backup accept-loss --backup " + taken.json().path("id").asString());
+
+            assertThat(refused.expect(6).err()).contains("only a key count can be accepted");
+        });
+    }
+
+    @Test
     void recordedGapCountsUntilItIsAccepted() throws IOException {
         Story.play(story -> {
             archiveForAWhile(story);

@@ -3,6 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.backup.PruneService;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.DurationOption;
@@ -17,7 +18,9 @@ import picocli.CommandLine.Option;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /// Removes expired backups and archive segments.
 @Command(
@@ -82,6 +85,12 @@ public final class BackupPruneCommand extends RepositoryCommand {
                                         .formatted(problem, scope.name()));
             }
             terminal().print(result, output.format, done -> printResult(plan, done));
+            Optional<Backup> newest =
+                    plan.details().catalogEntries().values().stream()
+                            .max(Comparator.comparing(Backup::id));
+            if (newest.isPresent()) {
+                suggestAcceptance(scope, newest.get());
+            }
             if (change.dryRun) {
                 failLikeTheRealRun(service);
             }

@@ -143,6 +143,7 @@ record AdoptionFlow(
                                 backup.origin().revision(),
                                 backup.verification().level()));
         backup.suspicions().forEach(reason -> terminal.warning("the backup is suspect: " + reason));
+        terminal.next(backup.source().acceptKeyCount());
         terminal.data("Signing key: " + adopted.signer());
         if (!adopted.earlierSigners().isEmpty()) {
             terminal.data(

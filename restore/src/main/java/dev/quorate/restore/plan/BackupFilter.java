@@ -127,6 +127,11 @@ record BackupFilter(RestorableCatalog catalog) {
                         .then(
                                 Remedy.check(
                                         "to restore a suspect backup anyway, use --to-snapshot"
-                                                + " ID")));
+                                                + " ID"))
+                        .then(
+                                newest(Backup::suspectOnlyByKeyCount)
+                                        .filter(catalog::signedByTrusted)
+                                        .map(Backup::acceptKeyCount)
+                                        .orElse(Remedy.NONE)));
     }
 }

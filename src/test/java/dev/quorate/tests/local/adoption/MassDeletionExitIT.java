@@ -60,6 +60,7 @@ class MassDeletionExitIT {
                     .contains("Newer points exist", "@" + revision, accept);
             assertThat(text(run("backup status").expect(3))).contains(accept);
             assertThat(text(run("backup list"))).contains(accept);
+            assertThat(text(run("backup prune --dry-run"))).contains(accept);
             assertThat(text(run("backup show " + base))).contains(accept);
 
             String later = run("backup now --wait -o json").expect(3).json().path("id").asString();
