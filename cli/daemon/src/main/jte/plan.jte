@@ -10,7 +10,7 @@
 @for(var burst : plan.deletions())
   <p>
     <strong>${Text.number(burst.keys())} ${burst.keys() == 1 ? "key" : "keys"} deleted</strong> under <code>${burst.prefix().isEmpty() ? "any prefix" : Text.printable(burst.prefix())}</code>
-    <small>${burst.timed() ? "from " + TimeRange.second(burst.from()) : "by " + TimeRange.second(burst.until())}, ${dev.quorate.app.backup.Revisions.text(burst.firstRevision(), burst.lastRevision())}</small>
+    <small>${burst.timed() ? "from " + TimeRange.second(burst.from()) : "by " + TimeRange.second(burst.until())}, ${dev.quorate.backup.format.RevisionRange.text(burst.firstRevision(), burst.lastRevision())}</small>
   </p>
 @endfor
 @if(plan.problem().isPresent())

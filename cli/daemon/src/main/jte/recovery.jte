@@ -63,7 +63,7 @@
     <section>
       <h2>Gaps</h2>
       @for(var gap : gaps.stream().limit(8).toList())
-        <p>@template.mark(Mark.BAD)Revisions ${gap.firstRevision()} to ${gap.lastRevision()} cannot be restored: ${Text.printable(String.join("; ", gap.reasons()))} <small>${TimeRange.minute(gap.from())} to ${TimeRange.minute(gap.to())}</small></p>
+        <p>@template.mark(Mark.BAD)Revisions ${gap.revisions().first()} to ${gap.revisions().last()} cannot be restored: ${Text.printable(String.join("; ", gap.reasons()))} <small>${TimeRange.minute(gap.from())} to ${TimeRange.minute(gap.to())}</small></p>
       @endfor
       @template.command(Subcommand.BACKUP_STATUS.on(entry.name()).comment("lists " + Text.count(gaps.size(), "gap")))
     </section>

@@ -4,9 +4,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.quorate.app.activity.MinuteFile;
 import dev.quorate.app.activity.MinuteFile.Minute;
-import dev.quorate.app.inventory.BackupTimeline.Coverage;
-import dev.quorate.app.inventory.BackupTimeline.Snapshot;
-import dev.quorate.app.inventory.StoreListing;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.RepositorySummary.Snapshot;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.tests.support.InProcessCli;
 
@@ -23,6 +25,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.LongStream;
 
 /// Measures the response time of each dashboard page: `DashboardBench LAUNCHER DIRECTORY CLUSTERS`.
@@ -103,9 +106,21 @@ final class DashboardBench {
                                         false,
                                         1 << 28))
                         .toList();
-        var coverage = new Coverage(LINEAGE, start, now, 1, HISTORY.toMinutes() * 1000);
+        var revisions = new RevisionRange(new LineageId(LINEAGE), 1, HISTORY.toMinutes() * 1000);
+        var range = new RecoveryWindow.Range(revisions, List.of(1L), start, now, now, true, true);
+        var window = new RecoveryWindow(List.of(range), List.of(), Optional.empty());
         for (var name : state.clusters()) {
-            new StoreListing(1, now, snapshots, List.of(coverage), List.of())
+            new RepositorySummary(
+                            1,
+                            now,
+                            Optional.empty(),
+                            window,
+                            snapshots,
+                            List.of(),
+                            0,
+                            Optional.empty(),
+                            false,
+                            "")
                     .write(state.clusterDirectory(name));
         }
         MinuteFile.of(state.clusterDirectory(CLUSTER))

@@ -156,6 +156,10 @@ class ArchitectureTest {
                     SettingsConfirmation.(of|<init>): DemoCommand SettingsConfirmation SettingsGate SettingsInForce Terminal
                     # New snapshots and segments take their recipients from the gate.
                     AgeRecipients.<init>: AgeIdentities AgeRecipients ArchivedState BackupRepository ChainKeys ControlPlaneFiles Escrow SnapshotFileService
+                    # One class computes what can be restored. Pruning and verification ask what a deletion would leave.
+                    (RecoveryWindow|Interruption).<init>: RecoveryWindow
+                    RecoveryWindow.of(Selectable)?: Pruner RecoveryWindow RepositoryCheck RepositorySummary RestorableCatalog StoredHistory
+                    RepositorySummary.(of|write): InventoryService
                     # The resolver gives every time to TimeEvidence. The others only print it.
                     Time.at: RestorePointResolver RestoreOptions RestoreTarget
                     """)

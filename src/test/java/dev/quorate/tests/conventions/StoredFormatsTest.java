@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.manager.json.JsonFormat;
 
@@ -32,7 +33,6 @@ class StoredFormatsTest {
                     "app.status.model.PerformanceReport",
                     "app.backup.ClaimService$HostAttempt",
                     "app.backup.ControlPlaneBackup$LastCheck",
-                    "app.inventory.StoreListing",
                     "app.access.Credentials$Credential",
                     "app.access.DashboardAddress",
                     "app.notify.Alerting$Loaded",
@@ -84,7 +84,7 @@ class StoredFormatsTest {
                     "restore.RestoreCheckpoint",
                     "restore.RestoreRates",
                     "restore.statefulset.RestoreAnnotation",
-                    "restore.drill.LatestDrill",
+                    "backup.log.LatestDrill",
                     "restore.drill.RestoreReadiness");
 
     @Test
@@ -111,7 +111,7 @@ class StoredFormatsTest {
         } else if (!(type instanceof Class<?> plain)
                 || enclosing.contains(type)
                 || !plain.getName().startsWith("dev.quorate.")
-                || plain.getSimpleName().equals("MemberId")) {
+                || plain.getSimpleName().matches("MemberId|LineageId")) {
             names.add(path);
         } else if (plain.isEnum()) {
             Arrays.stream(plain.getEnumConstants())
@@ -139,7 +139,13 @@ class StoredFormatsTest {
                                         component.getAccessor().getAnnotation(JsonProperty.class))
                                 .map(JsonProperty::value)
                                 .orElse(component.getName());
-                describe(component.getGenericType(), path + "." + name, List.of(type), names);
+                boolean unwrapped =
+                        component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
+                describe(
+                        component.getGenericType(),
+                        unwrapped ? path : path + "." + name,
+                        List.of(type),
+                        names);
             }
         }
     }

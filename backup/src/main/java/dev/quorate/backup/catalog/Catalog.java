@@ -25,12 +25,14 @@ import java.util.stream.Collectors;
 ///   were interrupted
 /// @param unreadable invalid and omitted objects; see [UnusableObjects]
 /// @param unread the manifests and verification records that the store did not return
+/// @param drills the trusted drills, newest first, back to the last that passed
 public record Catalog(
         String cluster,
         List<Backup> backups,
         List<Orphan> orphans,
         List<Unreadable> unreadable,
-        UnreadObjects unread) {
+        UnreadObjects unread,
+        List<DrillRecord> drills) {
     private static final int CANDIDATES_MAX = 5;
 
     public Catalog {
@@ -40,6 +42,7 @@ public record Catalog(
                         .toList();
         orphans = List.copyOf(orphans);
         unreadable = List.copyOf(unreadable);
+        drills = List.copyOf(drills);
     }
 
     /// @param modified the modification time that the store reports
@@ -74,7 +77,28 @@ public record Catalog(
                 backups.stream().map(Backup::assumingComplete).toList(),
                 orphans,
                 unreadable,
-                unread);
+                unread,
+                drills);
+    }
+
+    /// Returns the catalog of one branch, which lacks the other backups and their drills.
+    public Catalog keeping(List<Backup> kept) {
+        return new Catalog(
+                cluster,
+                kept,
+                orphans,
+                unreadable,
+                unread,
+                drills.stream()
+                        .filter(drill -> hasBase(kept, drill) || !hasBase(backups, drill))
+                        .toList());
+    }
+
+    private static boolean hasBase(List<Backup> backups, DrillRecord drill) {
+        return backups.stream()
+                .anyMatch(backup ->
+                        backup.id().equals(drill.base())
+                                && backup.lineage().equals(drill.lineage()));
     }
 
     public Catalog without(Backup backup) {
@@ -83,7 +107,8 @@ public record Catalog(
                 backups.stream().filter(other -> !other.equals(backup)).toList(),
                 orphans,
                 unreadable,
-                unread);
+                unread,
+                drills);
     }
 
     /// Returns the newest backup, usable or not. An untrusted backup is returned only if there is

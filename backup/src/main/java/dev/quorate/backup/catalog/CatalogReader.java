@@ -24,6 +24,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Gatherer;
 import java.util.stream.Stream;
@@ -33,6 +35,10 @@ import java.util.stream.Stream;
 public final class CatalogReader {
 
     private static final int UNTRUSTED_MAX = 10;
+
+    /// Limits the drill records that are read, because anyone who can write to the store can add
+    /// names.
+    private static final int DRILLS_MAX = 20;
 
     /// Limits the orphans and, if no key is trusted, the backups.
     private static final int LISTED_MAX = 1000;
@@ -129,7 +135,8 @@ public final class CatalogReader {
             }
         });
         kept.addAll(untrusted);
-        var names = verificationNames(kept);
+        var drillNames = new TreeSet<StoredObject>(newestDrillFirst());
+        var names = verificationNames(kept, drillNames);
         var backups = new ArrayList<Backup>();
         ConcurrentReads.forEach(
                 kept.stream(),
@@ -138,8 +145,36 @@ public final class CatalogReader {
                     backups.add(completed.backup());
                     completed.hold().ifPresent(unreadable::add);
                 });
+        // No restore needs a drill record, so an unread one does not make the catalog incomplete.
+        UnreadObjects unread = records.unread();
+        List<DrillRecord> drills = drills(drillNames);
         records.save();
-        return new Catalog(layout.cluster(), backups, orphans, unreadable.list(), records.unread());
+        return new Catalog(layout.cluster(), backups, orphans, unreadable.list(), unread, drills);
+    }
+
+    private Comparator<StoredObject> newestDrillFirst() {
+        return Comparator.comparing(
+                        (StoredObject drill) -> layout.drillTime(drill.key()).orElseThrow())
+                .reversed()
+                .thenComparing(StoredObject::key);
+    }
+
+    /// Reads the trusted drills up to the first that passed. The index keeps them, so each is
+    /// fetched once.
+    private List<DrillRecord> drills(SortedSet<StoredObject> names) throws IOException {
+        var drills = new ArrayList<DrillRecord>();
+        var type = new DocumentScan.Type<>(DrillRecord.class, layout::drill);
+        for (StoredObject listed : names) {
+            try {
+                documents.requireTrusted(documents.read(listed, type)).ifPresent(drills::add);
+            } catch (DocumentException unusable) {
+                // Skip records that are forged, corrupt or in a newer format.
+            }
+            if (!drills.isEmpty() && drills.getLast().passed()) {
+                break;
+            }
+        }
+        return drills;
     }
 
     /// Returns the keys with these fingerprints that have signed a manifest.
@@ -186,15 +221,23 @@ public final class CatalogReader {
                 (open, downstream) -> open.forEach(downstream::push));
     }
 
-    private Map<String, VerificationRecordNames> verificationNames(List<Read.Usable> backups)
-            throws IOException {
+    /// @param drills receives the newest drill records, which are in the same listing
+    private Map<String, VerificationRecordNames> verificationNames(
+            List<Read.Usable> backups, SortedSet<StoredObject> drills) throws IOException {
         var names = new HashMap<String, VerificationRecordNames>();
         backups.forEach(read -> names.put(read.folder().name(), new VerificationRecordNames()));
         try (var objects = store.list(layout.verifications())) {
-            objects.forEach(object ->
-                    RepositoryLayout.parseBackupKey(object.key(), layout.verifications())
-                            .map(place -> names.get(new BackupFolder(place, Map.of()).name()))
-                            .ifPresent(known -> known.add(object)));
+            objects.forEach(object -> {
+                if (trusted.isPresent() && layout.drillTime(object.key()).isPresent()) {
+                    drills.add(object);
+                    if (drills.size() > DRILLS_MAX) {
+                        drills.removeLast();
+                    }
+                }
+                RepositoryLayout.parseBackupKey(object.key(), layout.verifications())
+                        .map(place -> names.get(new BackupFolder(place, Map.of()).name()))
+                        .ifPresent(known -> known.add(object));
+            });
         }
         return names;
     }

@@ -1,6 +1,7 @@
 package dev.quorate.backup.catalog;
 
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.Versioned;
 
 import java.time.Instant;
@@ -88,6 +89,10 @@ public record Gap(
 
     public boolean accepted() {
         return acceptedAt.isPresent();
+    }
+
+    public RevisionRange revisions() {
+        return new RevisionRange(lineage, first, last);
     }
 
     /// Returns whether the revisions are archived, but a snapshot has contradicted them.

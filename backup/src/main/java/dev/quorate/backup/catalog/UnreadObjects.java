@@ -9,6 +9,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Text;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.store.ObjectKey;
 
@@ -99,7 +100,7 @@ public record UnreadObjects(
     }
 
     /// Returns the revisions in the names of a lineage's unread segments and gap records, in order.
-    public List<Revisions> revisions(LineageId lineage) {
+    public List<RevisionRange> revisions(LineageId lineage) {
         RangeSet<Long> all = TreeRangeSet.create();
         for (var key : keys) {
             var name = REVISIONS.matcher(key.text());
@@ -110,17 +111,15 @@ public record UnreadObjects(
             }
         }
         return all.asRanges().stream()
-                .map(range -> new Revisions(range.lowerEndpoint(), range.upperEndpoint() - 1))
+                .map(range ->
+                        new RevisionRange(
+                                lineage, range.lowerEndpoint(), range.upperEndpoint() - 1))
                 .toList();
     }
 
-    /// An inclusive range of revisions.
-    public record Revisions(long first, long last) {}
-
     /// Returns whether the name of an unread segment or gap record has a revision.
     public boolean hasRevision(LineageId lineage, long revision) {
-        return revisions(lineage).stream()
-                .anyMatch(range -> range.first() <= revision && revision <= range.last());
+        return revisions(lineage).stream().anyMatch(range -> range.contains(revision));
     }
 
     /// Describes the objects as a clause. There must be at least one.

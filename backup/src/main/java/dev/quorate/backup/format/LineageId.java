@@ -1,17 +1,21 @@
 package dev.quorate.backup.format;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
+
 import java.util.regex.Pattern;
 
 /// Identifies one uninterrupted revision history as `<cluster ID>-<random>`. The random part comes
 /// from the cluster's incarnation, so a re-created cluster never reuses a lineage.
 ///
 /// @param text 16 hexadecimal digits, a hyphen, then letters and digits
-public record LineageId(String text) implements Comparable<LineageId> {
+public record LineageId(@JsonValue String text) implements Comparable<LineageId> {
     private static final String IMPORT_PREFIX = "0000000000000000-import";
     private static final int IMPORT_DIGITS = 16;
     private static final Pattern FORM = Pattern.compile("[0-9a-f]{16}-[0-9a-z]{1,32}");
 
     /// @throws IllegalArgumentException if the text is not a valid lineage ID
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
     public LineageId {
         if (!FORM.matcher(text).matches()) {
             throw new IllegalArgumentException("invalid lineage ID '%s'".formatted(text));

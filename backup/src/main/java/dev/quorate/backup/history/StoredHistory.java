@@ -67,8 +67,9 @@ public record StoredHistory(
         return ArchiveEvidence.of(backups, log, trusted);
     }
 
+    /// Returns what can be restored from this history.
     public RecoveryWindow window() {
-        return RecoveryWindow.of(backups, log, trusted);
+        return RecoveryWindow.of(backups, log, lineages.manifests(), trusted);
     }
 
     /// Returns the losses that wait for an operator: the recorded ones, and revisions that are
@@ -145,14 +146,6 @@ public record StoredHistory(
                                 !entry.lineage().equals(lineage) || part.segments().contains(entry))
                         .toList();
         return new StoredHistory(
-                new Catalog(
-                        backups.cluster(),
-                        keptBackups,
-                        backups.orphans(),
-                        backups.unreadable(),
-                        backups.unread()),
-                log.withSegments(keptSegments),
-                lineages,
-                trusted);
+                backups.keeping(keptBackups), log.withSegments(keptSegments), lineages, trusted);
     }
 }

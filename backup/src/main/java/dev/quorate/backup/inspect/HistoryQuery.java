@@ -42,7 +42,7 @@ public record HistoryQuery(
         return since.equals(Instant.MIN) && until.equals(Instant.MAX);
     }
 
-    boolean overlaps(RevisionRange range) {
+    boolean overlaps(TimelinePart range) {
         return range.first() <= lastRevision
                 && range.last() >= firstRevision
                 && within(range.notBefore(), range.notAfter());

@@ -13,5 +13,5 @@ public interface HistoryVisitor {
     void change(KeyEvent change) throws IOException;
 
     /// Receives a gap that may contain matching changes.
-    void missing(RevisionRange.Missing gap) throws IOException;
+    void missing(TimelinePart.Missing gap) throws IOException;
 }

@@ -1,14 +1,15 @@
 package dev.quorate.backup.inspect;
 
 import dev.quorate.OperatorException;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.inspect.KeyEvent.Kind;
-import dev.quorate.backup.inspect.RevisionRange.Logged;
-import dev.quorate.backup.inspect.RevisionRange.Missing;
-import dev.quorate.backup.inspect.RevisionRange.Stored;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
+import dev.quorate.backup.inspect.TimelinePart.Logged;
+import dev.quorate.backup.inspect.TimelinePart.Missing;
+import dev.quorate.backup.inspect.TimelinePart.Stored;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Entry;
@@ -83,7 +84,7 @@ public record KeyHistory(
             this.chapter = chapter;
         }
 
-        void read(RevisionRange range) throws IOException, InterruptedException {
+        void read(TimelinePart range) throws IOException, InterruptedException {
             switch (range) {
                 case Logged logged -> log(logged);
                 case Stored stored -> snapshot(stored);
@@ -164,7 +165,7 @@ public record KeyHistory(
         }
 
         private void take(
-                boolean deletion, long revision, long sub, byte[] encoded, RevisionRange range)
+                boolean deletion, long revision, long sub, byte[] encoded, TimelinePart range)
                 throws IOException {
             if (query.deletionsOnly() && !deletion) {
                 return;
@@ -204,9 +205,7 @@ public record KeyHistory(
                             .orElse(last + 1);
             visitor.missing(
                     new Missing(
-                            range.lineage(),
-                            reached + 1,
-                            next - 1,
+                            new RevisionRange(range.lineage(), reached + 1, next - 1),
                             range.notBefore(),
                             range.notAfter(),
                             unusable.isEmpty()
@@ -259,9 +258,7 @@ public record KeyHistory(
 
         private Missing unread(Stored range, String why) {
             return new Missing(
-                    range.lineage(),
-                    range.first(),
-                    range.last(),
+                    range.revisions(),
                     range.notBefore(),
                     range.notAfter(),
                     List.of("cannot read snapshot %s: %s".formatted(range.snapshot().id(), why)));
@@ -291,7 +288,7 @@ public record KeyHistory(
         }
 
         private KeyEvent change(
-                boolean deletion, long revision, long sub, KeyValue pair, RevisionRange range) {
+                boolean deletion, long revision, long sub, KeyValue pair, TimelinePart range) {
             Kind kind;
             if (deletion) {
                 kind = Kind.DELETED;

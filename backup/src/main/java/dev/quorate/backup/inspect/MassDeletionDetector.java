@@ -33,7 +33,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
     private final RoutineDeletions routine;
     private final SequencedMap<Group, OpenBurst> open = new LinkedHashMap<>();
     private final PriorityQueue<MassDeletion> found = new PriorityQueue<>(BY_SIZE);
-    private final List<RevisionRange.Missing> missing = new ArrayList<>();
+    private final List<TimelinePart.Missing> missing = new ArrayList<>();
     private long openBytes;
     private long omitted;
     private long order;
@@ -148,7 +148,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     @Override
-    public void missing(RevisionRange.Missing gap) {
+    public void missing(TimelinePart.Missing gap) {
         closeAll();
         missing.add(gap);
     }
@@ -191,7 +191,7 @@ public final class MassDeletionDetector implements HistoryVisitor {
     }
 
     /// Returns the gaps, which may hide further deletions.
-    public List<RevisionRange.Missing> missing() {
+    public List<TimelinePart.Missing> missing() {
         return List.copyOf(missing);
     }
 }

@@ -7,8 +7,10 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.LineageOrigin;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.LogCatalog.Run;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.log.segment.Segment;
 import dev.quorate.certs.VerifyingKey;
@@ -23,7 +25,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Maps the revisions of each lineage to the source of their history: the archive, a snapshot, or
-/// none.
+/// none. It serves queries for the changes of keys; [RecoveryWindow] says what can be restored.
 ///
 /// @param lineageHistories the lineages, oldest first
 public record Timeline(List<LineageHistory> lineageHistories) {
@@ -45,7 +47,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
     public record LineageHistory(
             LineageId lineage,
             Optional<LineageOrigin> origin,
-            List<RevisionRange> ranges,
+            List<TimelinePart> ranges,
             List<Manifest> snapshots) {
         public LineageHistory {
             ranges = List.copyOf(ranges);
@@ -55,7 +57,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
         /// Returns the time bounds of a revision: after the snapshots that lack it, and before
         /// those that contain it. If these contradict each other, a clock was wrong, and the bounds
         /// of the range are used.
-        public TimeBounds timeBounds(long revision, RevisionRange in) {
+        public TimeBounds timeBounds(long revision, TimelinePart in) {
             var notBefore = notBefore(revision, in);
             var notAfter = notAfter(revision, in);
             return notBefore.isAfter(notAfter)
@@ -63,7 +65,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                     : new TimeBounds(notBefore, notAfter);
         }
 
-        private Instant notBefore(long revision, RevisionRange in) {
+        private Instant notBefore(long revision, TimelinePart in) {
             return Stream.concat(
                             Stream.of(in.notBefore()),
                             snapshots.stream()
@@ -73,7 +75,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                     .orElseThrow();
         }
 
-        private Instant notAfter(long revision, RevisionRange in) {
+        private Instant notAfter(long revision, TimelinePart in) {
             return Stream.concat(
                             Stream.of(in.notAfter()),
                             snapshots.stream()
@@ -139,7 +141,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
         /// The snapshots whose timestamps no other snapshot contradicts.
         private final List<Manifest> timely;
 
-        private final List<RevisionRange> ranges = new ArrayList<>();
+        private final List<TimelinePart> ranges = new ArrayList<>();
 
         /// The best known time of the last change in the ranges built so far.
         private Instant reached = Instant.EPOCH;
@@ -173,13 +175,12 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                     log.unread().revisions(lineage).stream()
                             .map(range ->
                                     new MissingRange(
-                                            lineage,
-                                            range.first(),
-                                            range.last(),
+                                            range,
                                             List.of(
                                                     log.unread().allCold()
                                                             ? "is in cold storage"
-                                                            : "cannot be read")));
+                                                            : "cannot be read"),
+                                            false));
             this.damaged = Stream.concat(unusable, unread).toList();
         }
 
@@ -239,7 +240,7 @@ public record Timeline(List<LineageHistory> lineageHistories) {
             return Math.max(FIRST_CHANGE, base.compactRevision() + 1);
         }
 
-        private RevisionRange logged(Run run, long first) {
+        private TimelinePart logged(Run run, long first) {
             var segments = run.segments().stream().map(LogCatalog.Entry::segment).toList();
             // The archiver's clock may have been ahead.
             reached =
@@ -250,10 +251,8 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                                             .map(Manifest::takenAt))
                             .min(Comparator.naturalOrder())
                             .orElseThrow();
-            return new RevisionRange.Logged(
-                    lineage,
-                    first,
-                    run.last(),
+            return new TimelinePart.Logged(
+                    new RevisionRange(lineage, first, run.last()),
                     Collections.min(segments.stream().map(Segment::notBefore).toList()),
                     Collections.max(segments.stream().map(Segment::notAfter).toList()));
         }
@@ -283,17 +282,19 @@ public record Timeline(List<LineageHistory> lineageHistories) {
             return Math.max(first, next);
         }
 
-        private RevisionRange stored(Manifest base, long first, long last) {
+        private TimelinePart stored(Manifest base, long first, long last) {
             var before = reached;
             if (timely.contains(base) && !base.takenAt().isBefore(before)) {
                 reached = base.takenAt();
-                return new RevisionRange.Stored(lineage, first, last, before, reached, base);
+                return new TimelinePart.Stored(
+                        new RevisionRange(lineage, first, last), before, reached, base);
             }
             var after = timeAfter(last).orElse(now);
-            return new RevisionRange.Stored(lineage, first, last, before, after, base);
+            return new TimelinePart.Stored(
+                    new RevisionRange(lineage, first, last), before, after, base);
         }
 
-        private RevisionRange missing(long first, long last) {
+        private TimelinePart missing(long first, long last) {
             var reasons =
                     Stream.concat(
                                     gaps.stream()
@@ -306,10 +307,8 @@ public record Timeline(List<LineageHistory> lineageHistories) {
                                             .map("their segment "::concat))
                             .distinct()
                             .toList();
-            return new RevisionRange.Missing(
-                    lineage,
-                    first,
-                    last,
+            return new TimelinePart.Missing(
+                    new RevisionRange(lineage, first, last),
                     reached,
                     timeAfter(last).orElse(Instant.MAX),
                     otherwise(reasons, first));

@@ -1,13 +1,18 @@
 package dev.quorate.backup.log;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.LogCatalog.Run;
 import dev.quorate.certs.VerifyingKey;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,13 +20,29 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The revisions that can be restored from the snapshots and segments in a store.
+/// Answers what can be restored. Status, `backup status`, restore plans, the metrics and the
+/// dashboard all read this type, and only [#of] computes it.
+///
+/// The window spans all lineages of a history. The most recently written range is [#latest], and
+/// [#unbroken] follows it back through restores and rollbacks, up to the first missing revision.
+/// The caller must first remove abandoned branches and minorities, as `Branches` does.
 ///
 /// @param ranges the restorable ranges, sorted by lineage and revision; adjacent ranges are merged
 /// @param missing the missing revisions between the ranges of a lineage
-public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
+/// @param lastDrill the last drill that the store records
+public record RecoveryWindow(
+        List<Range> ranges, List<MissingRange> missing, Optional<LatestDrill> lastDrill) {
+
+    public static final RecoveryWindow EMPTY =
+            new RecoveryWindow(List.of(), List.of(), Optional.empty());
+
+    /// A lineage is recorded before the restored members start, and its first snapshot follows when
+    /// they serve.
+    private static final Duration FIRST_SNAPSHOT_WITHIN = Duration.ofHours(1);
+
     private static final String NO_ARCHIVE_YET =
             "the cluster was compacted between two snapshots, before any change was archived";
 
@@ -30,61 +51,128 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
         missing = List.copyOf(missing);
     }
 
+    /// Revisions that can be restored.
+    ///
     /// @param bases the revisions of the snapshots in this range, ascending
+    /// @param start the first restorable point in time: when the first of the snapshots was taken
     /// @param until when the last revision was received, or when its snapshot was taken
-    public record Range(LineageId lineage, long first, long last, List<Long> bases, Instant until) {
+    /// @param end the last restorable point in time; after `until` if a later snapshot found no
+    ///   change
+    /// @param startsLineage whether the range is known to reach back to the beginning of its
+    ///   lineage
+    /// @param endsLineage whether the store knows of no later revision in the lineage's archive
+    public record Range(
+            @JsonUnwrapped RevisionRange revisions,
+            List<Long> bases,
+            Instant start,
+            Instant until,
+            Instant end,
+            boolean startsLineage,
+            boolean endsLineage) {
+
         public Range {
             bases = List.copyOf(bases);
         }
 
+        public LineageId lineage() {
+            return revisions.lineage();
+        }
+
+        public long first() {
+            return revisions.first();
+        }
+
+        public long last() {
+            return revisions.last();
+        }
+
         public boolean contains(long revision) {
-            return first <= revision && revision <= last;
+            return revisions.contains(revision);
         }
     }
 
+    /// A period between two ranges, in which no point in time is known to be restorable.
+    public record Interruption(Instant from, Instant to) {}
+
+    /// Revisions that cannot be restored.
+    ///
     /// @param reasons the recorded reasons; if empty, objects were lost or deleted without a record
     /// @param intended whether retention removed these revisions, or the archive had not begun
     public record MissingRange(
-            LineageId lineage, long first, long last, List<String> reasons, boolean intended) {
+            @JsonUnwrapped RevisionRange revisions, List<String> reasons, boolean intended) {
+
         public MissingRange {
             reasons = List.copyOf(reasons);
         }
 
         public MissingRange(LineageId lineage, long first, long last, List<String> reasons) {
-            this(lineage, first, last, reasons, false);
+            this(new RevisionRange(lineage, first, last), reasons, false);
         }
+
+        public static List<RevisionRange> revisionsOf(List<MissingRange> missing) {
+            return missing.stream().map(MissingRange::revisions).toList();
+        }
+
+        public LineageId lineage() {
+            return revisions.lineage();
+        }
+
+        public long first() {
+            return revisions.first();
+        }
+
+        public long last() {
+            return revisions.last();
+        }
+    }
+
+    /// Computes the window without the lineage records, so that [#unbroken] stays in one lineage.
+    /// That is enough to plan a restore, or to find what the loss of an object would cost.
+    public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
+        return of(backups, log, List.of(), trusted);
     }
 
     /// Returns the revisions that an operator can name; see [Backup#canBeBase].
     ///
+    /// @param records say when each lineage began
     /// @param trusted the key that must have signed a snapshot
-    public static RecoveryWindow of(Catalog backups, LogCatalog log, VerifyingKey trusted) {
-        return of(
-                backups.backups().stream().filter(backup -> backup.canBeBase(trusted)).toList(),
-                log);
+    public static RecoveryWindow of(
+            Catalog backups, LogCatalog log, List<LineageManifest> records, VerifyingKey trusted) {
+        return of(backups, log, records, backup -> backup.canBeBase(trusted));
     }
 
     /// Returns the revisions that need no suspect snapshot. `--latest` and retention rely only on
     /// those.
     public static RecoveryWindow ofSelectable(
             Catalog backups, LogCatalog log, VerifyingKey trusted) {
-        return of(
-                backups.backups().stream().filter(backup -> backup.selectable(trusted)).toList(),
-                log);
+        return of(backups, log, List.of(), backup -> backup.selectable(trusted));
     }
 
-    private static RecoveryWindow of(List<Backup> bases, LogCatalog log) {
+    private static RecoveryWindow of(
+            Catalog backups,
+            LogCatalog log,
+            List<LineageManifest> records,
+            Predicate<Backup> isBase) {
+        List<Backup> bases = backups.backups().stream().filter(isBase).toList();
         var runs = log.runs();
         var lineages = new TreeSet<LineageId>();
         bases.forEach(base -> lineages.add(base.lineage()));
         var ranges = new ArrayList<Range>();
         var missing = new ArrayList<MissingRange>();
         for (var lineage : lineages) {
+            Instant opened =
+                    records.stream()
+                            .filter(record -> record.lineage().equals(lineage))
+                            .map(LineageManifest::openedAt)
+                            .findFirst()
+                            .orElse(Instant.MIN);
+            long lastKnown = lastKnownRevision(lineage, log);
             var joined =
                     join(
                             bases.stream()
                                     .filter(base -> base.lineage().equals(lineage))
-                                    .map(base -> reach(base.manifest(), runs, log))
+                                    .map(base ->
+                                            reach(base.manifest(), runs, log, opened, lastKnown))
                                     .sorted(Comparator.comparingLong(Range::first))
                                     .toList());
             ranges.addAll(joined);
@@ -98,19 +186,22 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
                                 log.gaps())) {
                     if (hole.reasons().isEmpty() && !archiveBeganBefore(next, bases, log)) {
                         missing.add(
-                                new MissingRange(
-                                        lineage,
-                                        hole.first(),
-                                        hole.last(),
-                                        List.of(NO_ARCHIVE_YET),
-                                        true));
+                                new MissingRange(hole.revisions(), List.of(NO_ARCHIVE_YET), true));
                     } else {
                         missing.add(hole);
                     }
                 }
             }
         }
-        return new RecoveryWindow(ranges, missing);
+        return new RecoveryWindow(ranges, missing, LatestDrill.of(backups.drills()));
+    }
+
+    /// Returns the highest revision that a segment or a gap record names.
+    private static long lastKnownRevision(LineageId lineage, LogCatalog log) {
+        return log.gaps().stream()
+                .filter(gap -> gap.lineage().equals(lineage))
+                .mapToLong(Gap::last)
+                .reduce(log.lastRevision(lineage), Math::max);
     }
 
     /// Without an archive, the revisions between two snapshots were never stored, so nothing is
@@ -131,7 +222,8 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
 
     /// Returns the range that one snapshot covers: from its compact revision to the end of the run
     /// that continues it.
-    private static Range reach(Manifest base, List<Run> runs, LogCatalog log) {
+    private static Range reach(
+            Manifest base, List<Run> runs, LogCatalog log, Instant opened, long lastKnown) {
         long last = base.revision();
         var until = base.takenAt();
         for (var run : runs) {
@@ -142,11 +234,13 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
             }
         }
         return new Range(
-                base.lineage(),
-                Math.max(1, base.compactRevision()),
-                last,
+                new RevisionRange(base.lineage(), Math.max(1, base.compactRevision()), last),
                 List.of(base.revision()),
-                until);
+                base.takenAt(),
+                until,
+                later(base.takenAt(), until),
+                base.takenAt().isBefore(opened.plus(FIRST_SNAPSHOT_WITHIN)),
+                last >= lastKnown);
     }
 
     private static List<Range> join(List<Range> sorted) {
@@ -166,8 +260,19 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
         var bases = new TreeSet<>(one.bases());
         bases.addAll(other.bases());
         var farther = one.last() >= other.last() ? one : other;
+        var oldest = one.bases().getFirst() <= other.bases().getFirst() ? one : other;
         return new Range(
-                one.lineage(), one.first(), farther.last(), List.copyOf(bases), farther.until());
+                new RevisionRange(one.lineage(), one.first(), farther.last()),
+                List.copyOf(bases),
+                oldest.start(),
+                farther.until(),
+                later(one.end(), other.end()),
+                oldest.startsLineage(),
+                farther.endsLineage());
+    }
+
+    private static Instant later(Instant one, Instant other) {
+        return one.isAfter(other) ? one : other;
     }
 
     /// Splits the revisions between two ranges wherever the reasons change, because a recorded gap
@@ -189,9 +294,8 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
             var next = starts.higher(start);
             missing.add(
                     new MissingRange(
-                            lineage,
-                            from,
-                            next == null ? last : Math.min(last, next - 1),
+                            new RevisionRange(
+                                    lineage, from, next == null ? last : Math.min(last, next - 1)),
                             reasons,
                             intended));
         }
@@ -200,39 +304,102 @@ public record RecoveryWindow(List<Range> ranges, List<MissingRange> missing) {
 
     /// Returns the revisions that are in this window but not in the other.
     public List<MissingRange> lostIn(RecoveryWindow other, String reason) {
+        return ranges.stream()
+                .flatMap(range -> other.missingFrom(range.revisions(), reason).stream())
+                .toList();
+    }
+
+    /// Returns the parts of a revision range that cannot be restored.
+    public List<MissingRange> missingFrom(MissingRange wanted) {
+        return missingFrom(wanted.revisions(), String.join("; ", wanted.reasons()));
+    }
+
+    private List<MissingRange> missingFrom(RevisionRange wanted, String reason) {
         var lost = new ArrayList<MissingRange>();
+        long at = wanted.first();
         for (var range : ranges) {
-            long at = range.first();
-            for (var left : other.ranges) {
-                if (left.lineage().equals(range.lineage()) && left.last() >= at) {
-                    if (left.first() > at) {
-                        long last = Math.min(left.first() - 1, range.last());
-                        lost.add(new MissingRange(range.lineage(), at, last, List.of(reason)));
-                    }
-                    at = Math.max(at, left.last() + 1);
+            if (range.lineage().equals(wanted.lineage()) && range.last() >= at) {
+                if (range.first() > at) {
+                    long last = Math.min(range.first() - 1, wanted.last());
+                    lost.add(new MissingRange(wanted.lineage(), at, last, List.of(reason)));
                 }
-                if (at > range.last()) {
-                    break;
-                }
+                at = range.last() + 1;
             }
-            if (at <= range.last()) {
-                lost.add(new MissingRange(range.lineage(), at, range.last(), List.of(reason)));
+            if (at > wanted.last()) {
+                return lost;
             }
+        }
+        if (at <= wanted.last()) {
+            lost.add(new MissingRange(wanted.lineage(), at, wanted.last(), List.of(reason)));
         }
         return lost;
     }
 
-    /// Returns the parts of a revision range that cannot be restored.
-    public List<MissingRange> missingFrom(MissingRange revisions) {
-        var all =
-                new Range(
-                        revisions.lineage(),
-                        revisions.first(),
-                        revisions.last(),
-                        List.of(),
-                        Instant.EPOCH);
-        return new RecoveryWindow(List.of(all), List.of())
-                .lostIn(this, String.join("; ", revisions.reasons()));
+    /// Returns the missing revisions that are not intended.
+    public List<MissingRange> gaps() {
+        return missing.stream().filter(range -> !range.intended()).toList();
+    }
+
+    /// Returns the range that ends with the latest restorable point.
+    public Optional<Range> latest() {
+        return newest().stream().findFirst();
+    }
+
+    /// Returns [#latest] and the ranges of earlier lineages that lead to it without a missing
+    /// revision, oldest first.
+    public List<Range> unbroken() {
+        var unbroken = new ArrayList<Range>();
+        for (Range range : newest()) {
+            if (!unbroken.isEmpty() && !leadsTo(range, unbroken.getFirst())) {
+                break;
+            }
+            unbroken.addFirst(range);
+        }
+        return unbroken;
+    }
+
+    private boolean leadsTo(Range earlier, Range next) {
+        return earlier.endsLineage()
+                && next.startsLineage()
+                && earlier.start().isBefore(next.start())
+                && missing.stream().noneMatch(range -> range.lineage().equals(next.lineage()));
+    }
+
+    /// Returns the first point in time of the [#unbroken] ranges.
+    public Optional<Instant> start() {
+        return unbroken().stream().findFirst().map(Range::start);
+    }
+
+    /// Returns the periods between the [#unbroken] ranges, oldest first. In each, the cluster was
+    /// restored or rolled back.
+    public List<Interruption> interruptions() {
+        var interruptions = new ArrayList<Interruption>();
+        List<Range> unbroken = unbroken();
+        for (int i = 1; i < unbroken.size(); i++) {
+            Interruption between = between(unbroken.get(i - 1), unbroken.get(i));
+            if (between.from().isBefore(between.to())) {
+                interruptions.add(between);
+            }
+        }
+        return interruptions;
+    }
+
+    /// Returns the period in which some of the [#missing] revisions were written.
+    public Interruption periodOf(MissingRange gap) {
+        List<Range> own =
+                ranges.stream().filter(range -> range.lineage().equals(gap.lineage())).toList();
+        int before = (int) own.stream().filter(range -> range.last() < gap.first()).count();
+        return between(own.get(before - 1), own.get(before));
+    }
+
+    private static Interruption between(Range before, Range after) {
+        return new Interruption(before.end(), later(before.end(), after.start()));
+    }
+
+    /// Returns the last restorable point in time of the lineages that a gap separates from the
+    /// [#unbroken] ranges.
+    public Optional<Instant> endOfEarlierLineages() {
+        return newest().stream().skip(unbroken().size()).findFirst().map(Range::end);
     }
 
     /// Returns the last range of each lineage, most recently written lineage first. Within a

@@ -3,9 +3,9 @@ package dev.quorate.backup.status;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
-import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.StateStore;
@@ -19,13 +19,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
-/// A summary of a cluster's repository, cached locally for callers that must not wait for the
-/// store. The store remains the source of truth.
+/// The last listing of a cluster's repository, cached in the state for callers that must not wait
+/// for the store. The store remains the source of truth.
 ///
 /// @param at when the repository was read
 /// @param newest the newest snapshot that may be selected automatically
-/// @param window the newest restorable range of revisions
+/// @param window what can be restored
+/// @param snapshots oldest first
 /// @param levels the most recent verification at each level, lowest level first
 /// @param storedBytes the total size of snapshots and segments
 /// @param restoreMillis the estimated time to restore the newest revision, based on earlier
@@ -37,7 +39,8 @@ public record RepositorySummary(
         int format,
         Instant at,
         Optional<Newest> newest,
-        Optional<Window> window,
+        RecoveryWindow window,
+        List<Snapshot> snapshots,
         List<LevelSummary> levels,
         long storedBytes,
         Optional<Long> restoreMillis,
@@ -46,6 +49,7 @@ public record RepositorySummary(
     private static final int FORMAT = 1;
 
     public RepositorySummary {
+        snapshots = List.copyOf(snapshots);
         levels = List.copyOf(levels);
     }
 
@@ -60,48 +64,30 @@ public record RepositorySummary(
     public record Newest(
             String id, long revision, Instant takenAt, String level, Instant verifiedAt) {}
 
-    /// A range of revisions that cannot be restored, although older ones can.
+    /// A snapshot in the store.
     ///
-    /// @param intended whether retention removed these revisions, regardless of other reasons
-    public record MissingRange(
-            long firstRevision, long lastRevision, List<String> reasons, boolean intended) {
-        public MissingRange {
-            reasons = List.copyOf(reasons);
-        }
-    }
+    /// @param level `corrupt`, `checksum`, `structure`, `hashkv` or `restored`
+    /// @param suspect whether a restore skips it by default, because it shows signs of data loss
+    public record Snapshot(
+            String id,
+            String lineage,
+            long revision,
+            Instant takenAt,
+            String level,
+            boolean suspect,
+            long storedBytes) {}
 
-    /// @param start when the oldest snapshot of the window was taken
-    /// @param end when the last revision was received
-    /// @param gaps the missing ranges in the same lineage
-    public record Window(
-            Instant start,
-            Instant end,
-            long firstRevision,
-            long lastRevision,
-            List<MissingRange> gaps) {
-        public Window {
-            gaps = List.copyOf(gaps);
-        }
-
-        /// Counts the missing revisions that retention did not remove.
-        public long missingRevisions() {
-            return gaps.stream()
-                    .filter(gap -> !gap.intended())
-                    .mapToLong(gap -> gap.lastRevision() - gap.firstRevision() + 1)
-                    .sum();
-        }
-    }
-
+    /// @param window the window of the history that `catalog` and `log` belong to
     /// @param restore the estimated time to restore the newest revision, if known
     /// @param store the identity of the store address
     public static RepositorySummary of(
+            RecoveryWindow window,
             Catalog catalog,
             LogCatalog log,
             VerifyingKey trusted,
             Optional<Duration> restore,
             Instant now,
             String store) {
-        var restorable = RecoveryWindow.of(catalog, log, trusted);
         var newest =
                 catalog.backups().stream()
                         .filter(backup -> backup.selectable(trusted))
@@ -110,9 +96,8 @@ public record RepositorySummary(
                 FORMAT,
                 now,
                 newest.map(RepositorySummary::newest),
-                restorable.newest().stream()
-                        .findFirst()
-                        .flatMap(range -> window(range, restorable, catalog)),
+                window,
+                snapshots(catalog, trusted),
                 levels(catalog, trusted),
                 storedBytes(catalog, log, trusted),
                 restore.map(Duration::toMillis),
@@ -182,30 +167,38 @@ public record RepositorySummary(
                 backup.verifiedAt(backup.level()));
     }
 
-    private static Optional<Window> window(
-            Range range, RecoveryWindow restorable, Catalog catalog) {
-        long oldest = range.bases().getFirst();
+    /// Omits imported and untrusted backups, which can claim any time.
+    private static List<Snapshot> snapshots(Catalog catalog, VerifyingKey trusted) {
         return catalog.backups().stream()
-                .filter(backup ->
-                        backup.lineage().equals(range.lineage())
-                                && backup.manifest().revision() == oldest)
-                .map(backup -> backup.manifest().takenAt())
-                .min(Comparator.naturalOrder())
-                .map(start ->
-                        new Window(
-                                start,
-                                range.until(),
-                                range.first(),
-                                range.last(),
-                                restorable.missing().stream()
-                                        .filter(hole -> hole.lineage().equals(range.lineage()))
-                                        .map(hole ->
-                                                new MissingRange(
-                                                        hole.first(),
-                                                        hole.last(),
-                                                        hole.reasons(),
-                                                        hole.intended()))
-                                        .toList()));
+                .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                .filter(backup -> !backup.lineage().imported())
+                .map(RepositorySummary::snapshot)
+                .toList();
+    }
+
+    private static Snapshot snapshot(Backup backup) {
+        var manifest = backup.manifest();
+        return new Snapshot(
+                backup.id().toString(),
+                backup.lineage().text(),
+                manifest.revision(),
+                manifest.takenAt(),
+                backup.level().text(),
+                backup.suspect(),
+                manifest.stored().bytes());
+    }
+
+    /// Returns the last drill of any machine: this manager's own, or a later one that the last scan
+    /// found.
+    public static Optional<LatestDrill> lastDrill(StoredClusterState state) throws IOException {
+        Optional<LatestDrill> stored = read(state).flatMap(RepositorySummary::storedDrill);
+        return Stream.concat(LatestDrill.read(state).stream(), stored.stream())
+                .reduce(LatestDrill::merge);
+    }
+
+    /// A drill from a clock that ran ahead would hide the results of later drills.
+    private Optional<LatestDrill> storedDrill() {
+        return window.lastDrill().filter(drill -> !drill.at().isAfter(at));
     }
 
     public void write(StoredClusterState state) throws IOException {

@@ -12,6 +12,7 @@ import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.log.LogCatalog;
@@ -59,15 +60,8 @@ public record StoreInventory(
     private static final int EXAMPLES = 4;
 
     /// @param objects the IDs of the backups, and the name of the escrow
-    public record Contents(List<String> objects, List<Revisions> archive) {
+    public record Contents(List<String> objects, List<RevisionRange> archive) {
         static final Contents NONE = new Contents(List.of(), List.of());
-    }
-
-    /// A range of archived revisions.
-    public record Revisions(String lineage, long first, long last) {
-        Range<Long> range() {
-            return Range.closedOpen(first, last + 1);
-        }
     }
 
     /// Describes the objects that a scan could not read.
@@ -115,9 +109,9 @@ public record StoreInventory(
                 }
             }
             source.find(layout.escrow()).ifPresent(escrow -> objects.add(escrow.key().text()));
-            var runs = new ArrayList<Revisions>();
+            var runs = new ArrayList<RevisionRange>();
             for (var run : log.runs()) {
-                runs.add(new Revisions(run.lineage().text(), run.first(), run.last()));
+                runs.add(new RevisionRange(run.lineage(), run.first(), run.last()));
             }
             var unread = catalog.unread().and(log.unread()).and(probe(source, newest));
             if (last.isPresent()) {
@@ -163,23 +157,25 @@ public record StoreInventory(
             return unread.result();
         }
 
-        private List<Revisions> expectedArchive(StoreInventory before) {
+        private List<RevisionRange> expectedArchive(StoreInventory before) {
             var expected = new ArrayList<>(before.found().archive());
             if (watermark.isPresent() && !watermark.equals(before.watermark())) {
                 var end = watermark.get();
-                expected.add(new Revisions(end.lineage(), end.revision(), end.revision()));
+                expected.add(
+                        new RevisionRange(
+                                new LineageId(end.lineage()), end.revision(), end.revision()));
             }
             return expected;
         }
 
-        private List<Revisions> expectedButUnread(StoreInventory before, UnreadObjects unread) {
-            var both = new ArrayList<Revisions>();
+        private List<RevisionRange> expectedButUnread(StoreInventory before, UnreadObjects unread) {
+            var both = new ArrayList<RevisionRange>();
             for (var expected : expectedArchive(before)) {
-                for (var named : unread.revisions(new LineageId(expected.lineage()))) {
+                for (var named : unread.revisions(expected.lineage())) {
                     long first = Math.max(expected.first(), named.first());
                     long end = Math.min(expected.last(), named.last());
                     if (first <= end) {
-                        both.add(new Revisions(expected.lineage(), first, end));
+                        both.add(new RevisionRange(expected.lineage(), first, end));
                     }
                 }
             }
@@ -195,24 +191,26 @@ public record StoreInventory(
             expected.addAll(before.missing().archive());
             var explained = new ArrayList<>(now.archive());
             for (var gap : gaps.stream().filter(Gap::intended).toList()) {
-                explained.add(new Revisions(gap.lineage().text(), gap.first(), gap.last()));
+                explained.add(new RevisionRange(gap.lineage(), gap.first(), gap.last()));
             }
-            var lost = new ArrayList<Revisions>();
-            for (var lineage : expected.stream().map(Revisions::lineage).distinct().toList()) {
+            var lost = new ArrayList<RevisionRange>();
+            for (var lineage : expected.stream().map(RevisionRange::lineage).distinct().toList()) {
                 var left = ranges(expected, lineage);
                 left.removeAll(ranges(explained, lineage));
                 for (var each : left.asRanges()) {
                     lost.add(
-                            new Revisions(lineage, each.lowerEndpoint(), each.upperEndpoint() - 1));
+                            new RevisionRange(
+                                    lineage, each.lowerEndpoint(), each.upperEndpoint() - 1));
                 }
             }
             return new Contents(List.copyOf(objects), lost);
         }
     }
 
-    private static RangeSet<Long> ranges(List<Revisions> all, String lineage) {
+    private static RangeSet<Long> ranges(List<RevisionRange> all, LineageId lineage) {
         var own = all.stream().filter(each -> each.lineage().equals(lineage));
-        return TreeRangeSet.create(own.map(Revisions::range).toList());
+        return TreeRangeSet.create(
+                own.map(each -> Range.closedOpen(each.first(), each.last() + 1)).toList());
     }
 
     private Set<String> expected() {

@@ -9,6 +9,7 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.HourlyHistory;
 import dev.quorate.backup.store.ForwardingStore;
@@ -25,6 +26,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -97,6 +99,82 @@ class RecordIndexTest {
         history.pass(1);
         assertThat(read(owner())).hasSize(3);
         assertThat(read(owner())).isEmpty();
+    }
+
+    @Test
+    void readsEachDrillOnceAndOnlyBackToTheLastThatPassed() throws Exception {
+        recordDrill(1, Optional.empty(), stored.key);
+        DrillRecord passed = recordDrill(2, Optional.empty(), stored.key);
+        DrillRecord failed = recordDrill(3, Optional.of("a key differs"), stored.key);
+
+        opened.clear();
+        assertThat(owner().catalog().drills()).containsExactly(failed, passed);
+        assertThat(opened).hasSize(2);
+
+        opened.clear();
+        assertThat(owner().catalog().drills()).containsExactly(failed, passed);
+        assertThat(opened).isEmpty();
+    }
+
+    @Test
+    void forgedDrillDoesNotHideAFailure() throws Exception {
+        DrillRecord failed = recordDrill(1, Optional.of("a key differs"), stored.key);
+        recordDrill(2, Optional.empty(), SigningKey.create());
+
+        assertThat(owner().catalog().drills()).containsExactly(failed);
+    }
+
+    @Test
+    void unreadableDrillLeavesTheCatalogComplete() throws Exception {
+        recordDrill(1, Optional.empty(), stored.key);
+        var cold =
+                FaultyObjectStore.unreadable(stored.store, "drills/20260102T130000.000Z.json", 0);
+
+        Catalog catalog =
+                BackupRepository.open(cold, GoldenBackup.CLUSTER)
+                        .trusting(stored.key.verifyingKey())
+                        .catalog();
+
+        assertThat(catalog.drills()).isEmpty();
+        assertThat(catalog.unread().any()).isFalse();
+    }
+
+    @Test
+    void branchLacksTheDrillsOfOtherBranches() throws Exception {
+        DrillRecord drill = recordDrill(1, Optional.empty(), stored.key);
+        Catalog catalog = owner().catalog();
+
+        assertThat(catalog.keeping(catalog.backups().subList(0, 1)).drills())
+                .containsExactly(drill);
+        assertThat(catalog.keeping(catalog.backups().subList(1, HOURS)).drills()).isEmpty();
+    }
+
+    private DrillRecord recordDrill(int hour, Optional<String> problem, SigningKey signer)
+            throws Exception {
+        Manifest base = history.snapshots.getFirst();
+        var second = Duration.ofSeconds(1);
+        var timing =
+                new DrillRecord.Timing(
+                        new DrillRecord.Phases(second, second, second, second, second), second);
+        var drill =
+                new DrillRecord(
+                        GoldenBackup.CLUSTER,
+                        base.lineage(),
+                        base.id(),
+                        base.revision(),
+                        "latest",
+                        "3.6.16",
+                        1,
+                        9,
+                        0,
+                        problem,
+                        Optional.empty(),
+                        timing,
+                        100,
+                        "test",
+                        GoldenBackup.NOON.plus(Duration.ofHours(hour)));
+        DrillRecords.open(stored.store, GoldenBackup.CLUSTER).record(drill, signer);
+        return drill;
     }
 
     @Test

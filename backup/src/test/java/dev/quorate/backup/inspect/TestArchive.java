@@ -190,7 +190,13 @@ final class TestArchive {
 
     Timeline timeline(List<LineageManifest> cards, Backup... snapshots) throws IOException {
         return Timeline.of(
-                new Catalog("dev", List.of(snapshots), List.of(), List.of(), UnreadObjects.NONE),
+                new Catalog(
+                        "dev",
+                        List.of(snapshots),
+                        List.of(),
+                        List.of(),
+                        UnreadObjects.NONE,
+                        List.of()),
                 log.catalog(),
                 cards,
                 KEY.verifyingKey(),
@@ -234,7 +240,7 @@ final class TestArchive {
         }
 
         @Override
-        public void missing(RevisionRange.Missing gap) {
+        public void missing(TimelinePart.Missing gap) {
             lines.add("%d..%d %s".formatted(gap.first(), gap.last(), gap.reasons()));
         }
     }

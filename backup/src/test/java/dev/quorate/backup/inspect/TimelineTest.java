@@ -81,8 +81,8 @@ class TimelineTest {
                         .getFirst()
                         .ranges();
 
-        assertThat(ranges).extracting(RevisionRange::first).containsExactly(2L, 11L);
-        assertThat(ranges).extracting(RevisionRange::notBefore).containsOnly(Instant.EPOCH);
+        assertThat(ranges).extracting(TimelinePart::first).containsExactly(2L, 11L);
+        assertThat(ranges).extracting(TimelinePart::notBefore).containsOnly(Instant.EPOCH);
     }
 
     @Test

@@ -98,7 +98,13 @@ class LatestBackupTest {
 
         LatestBackup.update(
                 state,
-                new Catalog("dev", List.of(accepted), List.of(), List.of(), UnreadObjects.NONE));
+                new Catalog(
+                        "dev",
+                        List.of(accepted),
+                        List.of(),
+                        List.of(),
+                        UnreadObjects.NONE,
+                        List.of()));
 
         boolean ended = cause == Suspicion.Cause.KEY_COUNT;
         assertThat(accepted.canBeBase(key)).isEqualTo(ended);

@@ -12,16 +12,23 @@ import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.history.DataLossHeuristicsTest;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.status.RepositorySummary.LevelSummary;
 import dev.quorate.backup.status.RepositorySummary.Newest;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.state.directory.ManagerState;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Tests the locally cached summary of a repository.
@@ -51,8 +58,15 @@ class RepositorySummaryTest {
     }
 
     private static RepositorySummary summary(Backup... backups) {
-        return RepositorySummary.of(
-                new Catalog("dev", List.of(backups), List.of(), List.of(), UnreadObjects.NONE),
+        var catalog =
+                new Catalog(
+                        "dev",
+                        List.of(backups),
+                        List.of(),
+                        List.of(),
+                        UnreadObjects.NONE,
+                        List.of());
+        var log =
                 new LogCatalog(
                         "dev",
                         List.of(),
@@ -60,7 +74,11 @@ class RepositorySummaryTest {
                         List.of(),
                         List.of(),
                         false,
-                        UnreadObjects.NONE),
+                        UnreadObjects.NONE);
+        return RepositorySummary.of(
+                RecoveryWindow.of(catalog, log, OURS.verifyingKey()),
+                catalog,
+                log,
                 OURS.verifyingKey(),
                 Optional.empty(),
                 day(99),
@@ -99,6 +117,52 @@ class RepositorySummaryTest {
                 .extracting(Newest::id)
                 .isEqualTo(MANIFEST.id().toString());
         assertThat(summary(ahead).newest()).isPresent();
+    }
+
+    @Test
+    void laterDrillOfThisManagerCountsWithTheLastSuccessInTheStore(@TempDir Path root)
+            throws IOException {
+        var state = ManagerState.open(root).clusterDirectory("dev");
+        withDrill(drill(1, Optional.empty())).write(state);
+        state.record("last-drill.json", LatestDrill.class)
+                .write(drill(2, Optional.of("a key differs")));
+
+        LatestDrill last = RepositorySummary.lastDrill(state).orElseThrow();
+
+        assertThat(last.problem()).contains("a key differs");
+        assertThat(last.passedAt()).contains(day(1));
+    }
+
+    @Test
+    void storedDrillCountsIfItIsLaterButNotInTheFuture(@TempDir Path root) throws IOException {
+        var state = ManagerState.open(root).clusterDirectory("dev");
+        state.record("last-drill.json", LatestDrill.class)
+                .write(drill(2, Optional.of("a key differs")));
+
+        withDrill(drill(3, Optional.empty())).write(state);
+        assertThat(RepositorySummary.lastDrill(state)).contains(drill(3, Optional.empty()));
+
+        withDrill(drill(200, Optional.empty())).write(state);
+        assertThat(RepositorySummary.lastDrill(state).map(LatestDrill::at)).contains(day(2));
+    }
+
+    private static LatestDrill drill(int day, Optional<String> problem) {
+        return new LatestDrill(1, day(day), problem, 1, Map.of(), Optional.empty(), 1);
+    }
+
+    private static RepositorySummary withDrill(LatestDrill drill) {
+        var window = new RecoveryWindow(List.of(), List.of(), Optional.of(drill));
+        return new RepositorySummary(
+                1,
+                day(99),
+                Optional.empty(),
+                window,
+                List.of(),
+                List.of(),
+                0,
+                Optional.empty(),
+                false,
+                "file:///store");
     }
 
     @Test

@@ -2,7 +2,6 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.ArchiveService;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.Format;
 
@@ -47,7 +46,7 @@ record ArchiveView(Terminal terminal, Format format, Instant now) {
             if (!gap.intended()) {
                 field(
                         "Gap",
-                        Revisions.text(gap.firstRevision(), gap.lastRevision())
+                        gap.revisions().text()
                                 + ": "
                                 + Text.printable(gap.reason())
                                 + (gap.acceptedAt().isPresent() ? " (accepted)" : ""));

@@ -1,7 +1,6 @@
 package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.inventory.AcceptanceService;
 import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.backup.catalog.Backup;
@@ -185,7 +184,6 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     }
 
     private static String describe(Gap gap) {
-        return "%s (%s)"
-                .formatted(Revisions.text(gap.first(), gap.last()), Text.printable(gap.reason()));
+        return "%s (%s)".formatted(gap.revisions().text(), Text.printable(gap.reason()));
     }
 }

@@ -6,7 +6,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.inspect.RevisionRange;
+import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.option.HistoryOptions;
 import dev.quorate.cli.option.HistoryRangeOptions;
@@ -93,7 +93,7 @@ public final class BackupLogCommand extends RepositoryCommand {
         var terminal = terminal();
         try (var scope = openHistory()) {
             var view = KeyEventView.of(terminal, output.format, lines, values);
-            Optional<RevisionRange> newest;
+            Optional<TimelinePart> newest;
             try {
                 newest =
                         new KeyHistoryService(scope)

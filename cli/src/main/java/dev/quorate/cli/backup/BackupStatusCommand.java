@@ -8,10 +8,10 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.ArchiveService;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.BackupService;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.WindowInfo;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Table;
 
@@ -129,23 +129,35 @@ public final class BackupStatusCommand extends RepositoryCommand {
     private void print(Result result) {
         new ArchiveView(terminal(), output.format, services().clock().instant())
                 .print(result.archive());
+        result.window().lastDrill().ifPresent(this::printDrill);
         terminal().data("");
         printWindow(result.window());
+    }
+
+    private void printDrill(LatestDrill.Report drill) {
+        String outcome =
+                drill.problem()
+                        .map(why -> "FAILED: " + Text.printable(why))
+                        .orElse("passed in " + Text.duration(drill.seconds()));
+        terminal().data(BackupView.field("Drill", Text.time(drill.at()) + ", " + outcome));
     }
 
     private void printWindow(WindowInfo window) {
         var table =
                 new Table("FIRST REV", "LAST REV", "CONFIRMED", "UNTIL", "SNAPSHOTS", "LINEAGE");
-        var several = window.items().stream().map(WindowInfo.Range::lineage).distinct().count() > 1;
+        var several =
+                window.items().stream().map(item -> item.revisions().lineage()).distinct().count()
+                        > 1;
         for (var range : window.items()) {
+            String lineage = range.revisions().lineage().text();
             table.row(
-                    Long.toString(range.firstRevision()),
-                    Long.toString(range.lastRevision()),
+                    Long.toString(range.revisions().first()),
+                    Long.toString(range.revisions().last()),
                     Long.toString(range.confirmedRevision()),
                     Text.time(range.until()),
                     Integer.toString(range.snapshots().size()),
-                    range.lineage()
-                            + (several && window.latest().equals(Optional.of(range.lineage()))
+                    lineage
+                            + (several && window.latest().equals(Optional.of(lineage))
                                     ? " (latest)"
                                     : ""));
         }
@@ -160,13 +172,7 @@ public final class BackupStatusCommand extends RepositoryCommand {
                         gap.reasons().isEmpty()
                                 ? "segments are missing from the store"
                                 : String.join("; ", gap.reasons());
-                terminal()
-                        .warning(
-                                "gap at %s: %s"
-                                        .formatted(
-                                                Revisions.text(
-                                                        gap.firstRevision(), gap.lastRevision()),
-                                                reason));
+                terminal().warning("gap at %s: %s".formatted(gap.revisions().text(), reason));
             }
         }
     }

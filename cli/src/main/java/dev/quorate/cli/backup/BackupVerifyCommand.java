@@ -3,9 +3,9 @@ package dev.quorate.cli.backup;
 import dev.quorate.Failure;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.backup.VerifyService;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.verify.VerificationReport;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.YesOption;
@@ -165,7 +165,7 @@ public final class BackupVerifyCommand extends RepositoryCommand {
         }
         for (var problem : report.problems()) {
             terminal.note("%s: %s".formatted(problem.object(), Text.printable(problem.problem())));
-            Revisions.of(problem.affected())
+            MissingRange.revisionsOf(problem.affected())
                     .forEach(lost ->
                             terminal.note("  %s cannot be restored".formatted(lost.text())));
         }

@@ -5,9 +5,9 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.HistoryEntry;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
-import dev.quorate.backup.inspect.RevisionRange;
-import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
+import dev.quorate.backup.inspect.TimelinePart;
+import dev.quorate.backup.inspect.TimelinePart.Missing;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.DocumentStream;
 import dev.quorate.cli.output.Documents;
@@ -83,7 +83,7 @@ public abstract sealed class KeyEventView implements HistoryVisitor {
     }
 
     /// Describes where the history ends. Later changes are unknown.
-    static String historyEnd(RevisionRange newest) {
+    static String historyEnd(TimelinePart newest) {
         return "History ends at revision %d (%s)"
                 .formatted(newest.last(), Text.time(newest.notAfter()));
     }

@@ -5,7 +5,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
-import dev.quorate.app.backup.Revisions;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.cli.output.Table;
 
 import java.time.Duration;
@@ -39,11 +39,11 @@ final class MassDeletionView {
     static List<String> notes(KeyHistoryService.Deletions found) {
         var notes = new ArrayList<String>();
         for (var gap : found.gaps()) {
-            var revisions = new Revisions(gap.lineage(), gap.firstRevision(), gap.lastRevision());
+            var revisions = gap.revisions();
             notes.add(
                     "warning: cannot search %s: %s"
                             .formatted(
-                                    revisions.text(),
+                                    revisions.textWithLineage(),
                                     Text.printable(String.join("; ", gap.reasons()))));
         }
         if (found.omitted() > 0) {
@@ -96,7 +96,7 @@ final class MassDeletionView {
                         Text.number(burst.keys()),
                         burst.prefix().isEmpty() ? "" : " under " + burst.prefix(),
                         burst.timed() ? " in " + Text.seconds(burst.duration()) : "",
-                        Revisions.text(burst.firstRevision(), burst.lastRevision()),
+                        RevisionRange.text(burst.firstRevision(), burst.lastRevision()),
                         burst.revisionBefore());
     }
 }

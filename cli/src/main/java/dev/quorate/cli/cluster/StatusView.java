@@ -10,6 +10,8 @@ import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.model.Performance;
 import dev.quorate.app.status.model.SecondaryReport;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.RecoveryWindow.Interruption;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.cli.cluster.StatusScreen.Rank;
@@ -255,7 +257,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                         .orElse("");
         var text =
                 window(recovery)
-                        + (recovery.newest().isEmpty() && recovery.window().isEmpty()
+                        + (recovery.newest().isEmpty() && recovery.window().latest().isEmpty()
                                 ? ""
                                 : " (RPO %s%s)".formatted(Text.age(recovery.rpo()), objective));
         if (recovery.drill().isEmpty() && recovery.spec().drills().isEmpty()) {
@@ -286,21 +288,37 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     }
 
     private static String window(BackupStatus recovery) {
-        if (recovery.window().isEmpty()) {
+        if (recovery.window().latest().isEmpty()) {
             return recovery.newest()
                     .map(backup -> "snapshot at revision " + backup.revision())
                     .orElse("no known restore point");
         }
-        var window = recovery.window().get();
-        // Revisions that retention removed are not gaps.
-        var gaps = window.gaps().stream().filter(gap -> !gap.intended()).count();
+        RecoveryWindow window = recovery.window();
+        int gaps = window.gaps().size();
         // Only the archive records when a revision was written.
-        return "any %s from %s to %s%s"
+        return "any %s from %s to %s%s%s%s"
                 .formatted(
                         recovery.archiver().isPresent() ? "point" : "revision",
-                        Text.time(window.start()),
+                        Text.time(window.start().orElseThrow()),
                         recovery.ago(recovery.windowEnd().orElseThrow()),
+                        except(window.interruptions()),
+                        window.endOfEarlierLineages()
+                                .map(end -> ", and earlier points until " + Text.time(end))
+                                .orElse(""),
                         gaps == 0 ? "" : ", " + Text.count(gaps, "gap") + " in the archive");
+    }
+
+    private static String except(List<Interruption> interruptions) {
+        if (interruptions.isEmpty()) {
+            return "";
+        }
+        Interruption last = interruptions.getLast();
+        String period = "from %s to %s".formatted(Text.time(last.from()), Text.time(last.to()));
+        if (interruptions.size() == 1) {
+            return ", except for a restore or rollback " + period;
+        }
+        return ", except for %d restores or rollbacks, the last %s"
+                .formatted(interruptions.size(), period);
     }
 
     /// Announces the next run only if a daemon is there to start it.

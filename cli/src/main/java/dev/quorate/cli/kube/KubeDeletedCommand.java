@@ -2,7 +2,6 @@ package dev.quorate.cli.kube;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.KubeDeletionService;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.KeyScope;
 import dev.quorate.cli.command.BaseCommand;
@@ -112,7 +111,7 @@ public final class KubeDeletedCommand extends BaseCommand {
                 terminal.warning(
                         "cannot search %s: %s"
                                 .formatted(
-                                        Revisions.text(gap.firstRevision(), gap.lastRevision()),
+                                        gap.revisions().text(),
                                         Text.printable(String.join("; ", gap.reasons()))));
             }
             found.items().reversed().stream()

@@ -2,13 +2,13 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.restore.drill.LatestDrill;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,12 +1,12 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.restore.InspectionSkipped;
 import dev.quorate.app.restore.RestoreContents;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -130,7 +130,8 @@ final class RestoreView {
                             "Replay",
                             "%s from %s"
                                     .formatted(
-                                            Revisions.text(base.revision() + 1, point.revision()),
+                                            RevisionRange.text(
+                                                    base.revision() + 1, point.revision()),
                                             Text.count(
                                                     preview.segments().count(),
                                                     "archive segment"))));

@@ -7,6 +7,8 @@ import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.RepositorySummary;
@@ -33,6 +35,8 @@ import java.util.Optional;
 
 /// Tests how `cluster status` reports backups, archiving and the recovery window.
 class BackupStatusTest {
+
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     @TempDir private Path directory;
 
     /// After a mass deletion every hourly snapshot is suspect, and a restore skips it.
@@ -197,15 +201,27 @@ class BackupStatusTest {
             var stoppedAt = start.plus(Duration.ofMinutes(10));
             var now = start.plus(Duration.ofMinutes(30));
             var newest = Optional.of(new RepositorySummary.Newest("id", 7, start, "hashkv", start));
+            var ahead = start.plus(Duration.ofHours(2));
             var window =
-                    new RepositorySummary.Window(
-                            start, start.plus(Duration.ofHours(2)), 7, 9, List.of());
+                    new RecoveryWindow(
+                            List.of(
+                                    new RecoveryWindow.Range(
+                                            new RevisionRange(LINEAGE, 7, 9),
+                                            List.of(7L),
+                                            start,
+                                            ahead,
+                                            ahead,
+                                            true,
+                                            true)),
+                            List.of(),
+                            Optional.empty());
             var summary =
                     new RepositorySummary(
                             1,
                             now,
                             newest,
-                            Optional.of(window),
+                            window,
+                            List.of(),
                             List.of(),
                             0,
                             Optional.empty(),
@@ -241,16 +257,29 @@ class BackupStatusTest {
             var now = cluster.record().createdAt();
             var gaps =
                     List.of(
-                            new RepositorySummary.MissingRange(5, 9, List.of("retention"), true),
-                            new RepositorySummary.MissingRange(
-                                    20, 29, List.of("store outage"), false),
-                            new RepositorySummary.MissingRange(40, 49, List.of(), false));
+                            new RecoveryWindow.MissingRange(
+                                    new RevisionRange(LINEAGE, 5, 9), List.of("retention"), true),
+                            new RecoveryWindow.MissingRange(
+                                    LINEAGE, 20, 29, List.of("store outage")),
+                            new RecoveryWindow.MissingRange(LINEAGE, 40, 49, List.of()));
             var summary =
                     new RepositorySummary(
                             1,
                             now,
                             Optional.empty(),
-                            Optional.of(new RepositorySummary.Window(now, now, 1, 90, gaps)),
+                            new RecoveryWindow(
+                                    List.of(
+                                            new RecoveryWindow.Range(
+                                                    new RevisionRange(LINEAGE, 1, 90),
+                                                    List.of(1L),
+                                                    now,
+                                                    now,
+                                                    now,
+                                                    true,
+                                                    true)),
+                                    gaps,
+                                    Optional.empty()),
+                            List.of(),
                             List.of(),
                             0,
                             Optional.empty(),

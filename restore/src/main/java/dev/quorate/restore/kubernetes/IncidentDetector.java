@@ -2,8 +2,8 @@ package dev.quorate.restore.kubernetes;
 
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
-import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
+import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.ResourceKey;
@@ -43,7 +43,7 @@ public final class IncidentDetector implements HistoryVisitor {
 
     private final ObjectDecoder decoder;
     private final List<Incident> incidents = new ArrayList<>();
-    private final List<RevisionRange.Missing> gaps = new ArrayList<>();
+    private final List<TimelinePart.Missing> gaps = new ArrayList<>();
     private final Map<ResourceKey, Seen> seen = new HashMap<>();
     private final Map<String, Incident> open = new HashMap<>();
     private final Map<ResourceKey, Incident> deleted = new HashMap<>();
@@ -124,7 +124,7 @@ public final class IncidentDetector implements HistoryVisitor {
         return incidents.stream().filter(incident -> !incident.objects.isEmpty()).toList();
     }
 
-    public List<RevisionRange.Missing> gaps() {
+    public List<TimelinePart.Missing> gaps() {
         return List.copyOf(gaps);
     }
 
@@ -151,7 +151,7 @@ public final class IncidentDetector implements HistoryVisitor {
     }
 
     @Override
-    public void missing(RevisionRange.Missing gap) {
+    public void missing(TimelinePart.Missing gap) {
         gaps.add(gap);
     }
 

@@ -7,8 +7,8 @@ import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyHistory;
 import dev.quorate.backup.inspect.KeyScope;
-import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
+import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ObjectGuard;
 import dev.quorate.backup.kubernetes.UnreadableValueException;
@@ -84,7 +84,7 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
                 return new Start(last, List.of());
             }
             var first = changes.getLast();
-            var gaps = new ArrayList<RevisionRange.Missing>();
+            var gaps = new ArrayList<TimelinePart.Missing>();
             changes.clear();
             read(
                     query.revisions(first.createRevision(), last)
@@ -123,7 +123,7 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
     }
 
     private void read(
-            HistoryQuery query, Consumer<KeyEvent> changes, Consumer<RevisionRange.Missing> gaps)
+            HistoryQuery query, Consumer<KeyEvent> changes, Consumer<TimelinePart.Missing> gaps)
             throws IOException, InterruptedException {
         history.read(
                 query,
@@ -137,7 +137,7 @@ public record ObjectDeletionSearch(KeyHistory history, ObjectDecoder decoder) {
                     }
 
                     @Override
-                    public void missing(RevisionRange.Missing gap) {
+                    public void missing(TimelinePart.Missing gap) {
                         gaps.accept(gap);
                     }
                 });

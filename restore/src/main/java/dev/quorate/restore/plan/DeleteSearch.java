@@ -4,8 +4,8 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
+import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.restore.plan.RestorableCatalog.LineageEnd;
@@ -119,10 +119,10 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
                 }
                 var answer =
                         switch (stretch) {
-                            case RevisionRange.Logged logged -> inLog(logged);
-                            case RevisionRange.Stored stored ->
+                            case TimelinePart.Logged logged -> inLog(logged);
+                            case TimelinePart.Stored stored ->
                                     inHistory(stored, lives(stored.snapshot()));
-                            case RevisionRange.Missing missing -> inGap(missing);
+                            case TimelinePart.Missing missing -> inGap(missing);
                         };
                 if (answer.isPresent()) {
                     return answer;
@@ -131,7 +131,7 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
             return Optional.empty();
         }
 
-        private Optional<Answer> inLog(RevisionRange.Logged stretch) throws IOException {
+        private Optional<Answer> inLog(TimelinePart.Logged stretch) throws IOException {
             var newestFirst =
                     catalog.segments(lineage).stream()
                             .filter(entry ->
@@ -163,7 +163,7 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
             return lives;
         }
 
-        private Optional<Answer> inHistory(RevisionRange stretch, List<Generation> lives) {
+        private Optional<Answer> inHistory(TimelinePart stretch, List<Generation> lives) {
             for (var life : lives.reversed()) {
                 long revision = life.deleted().orElse(0);
                 if (revision < stretch.first() || revision > stretch.last()) {
@@ -181,7 +181,7 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
         }
 
         /// Narrows the time using later changes that were archived before the next snapshot.
-        private RevisionTime made(long revision, RevisionRange stretch) {
+        private RevisionTime made(long revision, TimelinePart stretch) {
             var made = chapter.timeBounds(revision, stretch);
             var notAfter =
                     catalog.segments(lineage).stream()
@@ -201,7 +201,7 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
 
         /// Searches a gap. The next snapshot still shows whether the key existed throughout, or was
         /// deleted at the compaction revision.
-        private Optional<Answer> inGap(RevisionRange.Missing gap)
+        private Optional<Answer> inGap(TimelinePart.Missing gap)
                 throws IOException, InterruptedException {
             var next =
                     snapshots.stream()

@@ -99,13 +99,13 @@ public record RestorableCatalog(
 
     public RecoveryWindow window() {
         return trusted.map(key -> RecoveryWindow.of(backups, log, key))
-                .orElse(new RecoveryWindow(List.of(), List.of()));
+                .orElse(RecoveryWindow.EMPTY);
     }
 
     /// Returns the revisions that need no suspect backup.
     RecoveryWindow selectableWindow() {
         return trusted.map(key -> RecoveryWindow.ofSelectable(backups, log, key))
-                .orElse(new RecoveryWindow(List.of(), List.of()));
+                .orElse(RecoveryWindow.EMPTY);
     }
 
     /// Returns the restorable lineages, most recent first.
@@ -185,7 +185,7 @@ public record RestorableCatalog(
 
     /// Returns the range that ends at the latest point that needs no suspect backup.
     Optional<Range> newestRange() {
-        return selectableWindow().newest().stream().findFirst();
+        return selectableWindow().latest();
     }
 
     /// Returns the chain to the latest restorable point, if any.

@@ -221,8 +221,10 @@ public record RestorePointResolver(
                 "cannot tell which revision the cluster had at %s: the daemon's clock has jumped, so the time may mean any revision from %d to %d"
                         .formatted(Text.exactTime(time), first, last),
                 catalog,
-                Optional.of(new NearestPoint(answer.lineage(), first, Optional.empty())),
-                Optional.of(new NearestPoint(answer.lineage(), last, Optional.empty())));
+                Optional.of(
+                        new NearestPoint(answer.candidates().lineage(), first, Optional.empty())),
+                Optional.of(
+                        new NearestPoint(answer.candidates().lineage(), last, Optional.empty())));
     }
 
     private Resolution found(RestoreTarget.Time target, Found found) throws IOException {

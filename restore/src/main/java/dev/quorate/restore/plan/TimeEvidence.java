@@ -4,6 +4,7 @@ import dev.quorate.Clock;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.LogCatalog.Entry;
 
 import java.io.IOException;
@@ -180,16 +181,10 @@ final class TimeEvidence {
         return log.revisionTime(segment.lineage(), revision).orElseThrow();
     }
 
-    /// The revisions that a time can mean.
-    ///
-    /// @param first the lowest
-    /// @param last the highest
-    record Candidates(long first, long last) {}
+    /// Returns the revisions that the time can mean, if a later revision contradicts the first that
+    /// is recorded as later than the time.
 
-    /// Returns the candidates if a later revision contradicts the first that is recorded as later
-    /// than the time.
-
-    Optional<Candidates> candidates() throws IOException {
+    Optional<RevisionRange> candidates(LineageId lineage) throws IOException {
         if (firstLater().isEmpty()) {
             return Optional.empty();
         }
@@ -213,7 +208,7 @@ final class TimeEvidence {
                         .mapToLong(RevisionTime::revision)
                         .max()
                         .orElse(known.firstKey() - 1);
-        return Optional.of(new Candidates(first, last));
+        return Optional.of(new RevisionRange(lineage, first, last));
     }
 
     /// Ignores earliest times that their own revision contradicts, because those are from the clock

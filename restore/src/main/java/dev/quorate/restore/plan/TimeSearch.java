@@ -2,6 +2,7 @@ package dev.quorate.restore.plan;
 
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -31,7 +32,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
             Optional<TimeEvidence.Jump> jump)
             implements Answer {}
 
-    record Ambiguous(LineageId lineage, TimeEvidence.Candidates candidates) implements Answer {}
+    record Ambiguous(RevisionRange candidates) implements Answer {}
 
     record Outside(Optional<NearestPoint> before, Optional<NearestPoint> after) implements Answer {}
 
@@ -63,9 +64,9 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
                         log,
                         time,
                         live.map(LiveRevision::at).orElseGet(Instant::now));
-        var candidates = evidence.candidates();
+        var candidates = evidence.candidates(lineage);
         if (candidates.isPresent()) {
-            return new Ambiguous(lineage, candidates.get());
+            return new Ambiguous(candidates.get());
         }
         long certain = evidence.lastCertain();
         var segment = evidence.segmentFrom(certain + 1);

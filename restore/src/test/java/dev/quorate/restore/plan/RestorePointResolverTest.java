@@ -105,7 +105,13 @@ class RestorePointResolverTest {
     private static RestorePointResolver among(
             Optional<VerifyingKey> trust, HighWatermark highest, int waiting, Backup... backups) {
         var catalog =
-                new Catalog("dev", List.of(backups), List.of(), List.of(), UnreadObjects.NONE);
+                new Catalog(
+                        "dev",
+                        List.of(backups),
+                        List.of(),
+                        List.of(),
+                        UnreadObjects.NONE,
+                        List.of());
         return new RestorePointResolver(
                 new RestorableCatalog(
                         catalog,

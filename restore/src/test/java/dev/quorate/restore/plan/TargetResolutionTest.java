@@ -9,6 +9,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.repository.FaultyObjectStore;
@@ -233,9 +234,7 @@ class TargetResolutionTest {
         assertThat(shelf.restorableCatalog().window().missing())
                 .containsExactly(
                         new MissingRange(
-                                TestRepository.LINEAGE,
-                                21,
-                                28,
+                                new RevisionRange(TestRepository.LINEAGE, 21, 28),
                                 List.of("removed by the retention policy"),
                                 true),
                         new MissingRange(TestRepository.LINEAGE, 29, 34, List.of()));

@@ -334,7 +334,7 @@ public final class TestRepository implements AutoCloseable {
 
     public RestorableCatalog restorableCatalog() throws IOException {
         return new RestorableCatalog(
-                new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE),
+                new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE, List.of()),
                 log().catalog(),
                 Optional.of(key.verifyingKey()));
     }

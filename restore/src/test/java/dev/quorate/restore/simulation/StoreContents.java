@@ -117,7 +117,8 @@ final class StoreContents {
 
     RecoveryWindow window() {
         return RecoveryWindow.of(
-                new Catalog(cluster, verified(), List.of(), List.of(), UnreadObjects.NONE),
+                new Catalog(
+                        cluster, verified(), List.of(), List.of(), UnreadObjects.NONE, List.of()),
                 new LogCatalog(
                         cluster,
                         List.copyOf(segments.values()),

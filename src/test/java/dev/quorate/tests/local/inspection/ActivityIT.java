@@ -149,7 +149,7 @@ class ActivityIT {
                                                             each.level().equals("restored")));
             assertThat(timeline.coverage())
                     .singleElement()
-                    .matches(range -> range.lastRevision() >= 53);
+                    .matches(range -> range.revisions().last() >= 53);
             assertThat(timeline.lineages()).hasSize(1);
             assertThat(activity.backupDays(NAME).stream().mapToInt(BackupDay::succeeded).sum())
                     .isGreaterThanOrEqualTo(2);

@@ -6,7 +6,6 @@ import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.inventory.BackupTimeline;
-import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -110,11 +109,7 @@ public final class ActivityService {
     public BackupTimeline timeline(String cluster) throws IOException {
         try (var opened = clusters.open(cluster)) {
             var drills = BackupResults.read(opened.state()).drills();
-            var listing = StoreListing.file(opened.state()).readIfValid();
-            return listing.isPresent()
-                    ? listing.get().timeline(FactReader.backups(opened), drills)
-                    : new BackupTimeline(
-                            Optional.empty(), List.of(), List.of(), List.of(), List.of(), drills);
+            return BackupTimeline.of(FactReader.backups(opened), drills);
         }
     }
 

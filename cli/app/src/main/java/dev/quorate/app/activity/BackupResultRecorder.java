@@ -1,12 +1,11 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.OperatorException;
-import dev.quorate.app.inventory.StoreListing;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.backup.status.LatestBackup;
-import dev.quorate.manager.state.StateStamp;
+import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.drill.LatestDrill;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +25,7 @@ public final class BackupResultRecorder {
     private final InstantSource clock;
     private List<Object> seen = List.of();
 
-    /// Lists the repository and writes a [StoreListing].
+    /// Lists the repository and writes a [RepositorySummary].
     public interface Scan {
         void run() throws IOException, InterruptedException;
     }
@@ -44,20 +43,20 @@ public final class BackupResultRecorder {
             var backup = LatestBackup.read(state).map(LatestBackup::storedAt);
             var drill =
                     LatestDrill.read(state).map(last -> last.at().plusMillis(last.tookMillis()));
-            var listing = StoreListing.file(state);
+            var scannedAt = RepositorySummary.read(state).map(RepositorySummary::at);
             List<Object> current =
                     List.of(
                             backup,
                             drill,
                             new ScheduleRecords(state).stamp(),
-                            StateStamp.of(listing.path()),
+                            scannedAt,
                             clock.instant().truncatedTo(ChronoUnit.MINUTES));
             if (current.equals(seen)) {
                 return;
             }
             seen = current;
             BackupResults.update(state, clock.instant());
-            var scannedAt = listing.readIfValid().map(StoreListing::at);
+
             for (var finished : List.of(backup, drill)) {
                 // A time in the future would cause a scan on every call.
                 if (finished.filter(

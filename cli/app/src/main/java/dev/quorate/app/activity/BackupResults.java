@@ -1,13 +1,12 @@
 package dev.quorate.app.activity;
 
 import dev.quorate.app.inventory.BackupTimeline.Drill;
-import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
+import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.drill.LatestDrill;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -51,7 +50,7 @@ record BackupResults(int format, List<BackupDay> days, List<Drill> drills) {
                                 .filter(run -> run.kind().equals(JobType.SNAPSHOT.text()))
                                 .map(BackupResults::day);
         var stored =
-                StoreListing.file(state).readIfValid().stream()
+                RepositorySummary.read(state).stream()
                         .flatMap(listing -> listing.snapshots().stream())
                         .filter(snapshot -> !snapshot.suspect())
                         .map(snapshot -> new BackupDay(date(snapshot.takenAt()), 1, 0, 0));
@@ -60,7 +59,7 @@ record BackupResults(int format, List<BackupDay> days, List<Drill> drills) {
         }
         days.keySet().removeIf(date -> date.isBefore(date(now).minusDays(DAYS)));
         var drills = new ArrayList<>(before.drills());
-        LatestDrill.read(state)
+        RepositorySummary.lastDrill(state)
                 .filter(last -> drills.stream().noneMatch(drill -> drill.at().equals(last.at())))
                 .ifPresent(last ->
                         drills.add(

@@ -11,7 +11,6 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.DeletionBurst;
 import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.backup.KubeDeletionService;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.format.LineageId;
@@ -258,9 +257,7 @@ final class RestoreAdvisor {
         for (var gap : found.gaps()) {
             notes.add(
                     "Cannot search %s: %s."
-                            .formatted(
-                                    Revisions.text(gap.firstRevision(), gap.lastRevision()),
-                                    String.join("; ", gap.reasons())));
+                            .formatted(gap.revisions().text(), String.join("; ", gap.reasons())));
         }
         if (found.newest()
                 .filter(end ->

@@ -1,9 +1,11 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -63,9 +65,7 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
     ///
     /// @param intended whether retention removed the revisions
     public record GapInfo(
-            String lineage,
-            long firstRevision,
-            long lastRevision,
+            @JsonUnwrapped RevisionRange revisions,
             String reason,
             Instant recordedAt,
             Optional<Instant> acceptedAt,
@@ -147,12 +147,6 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
 
     private static GapInfo gap(Gap gap, boolean intended) {
         return new GapInfo(
-                gap.lineage().text(),
-                gap.first(),
-                gap.last(),
-                gap.reason(),
-                gap.recordedAt(),
-                gap.acceptedAt(),
-                intended);
+                gap.revisions(), gap.reason(), gap.recordedAt(), gap.acceptedAt(), intended);
     }
 }

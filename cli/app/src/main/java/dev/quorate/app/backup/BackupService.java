@@ -304,7 +304,7 @@ public record BackupService(InstantSource clock, BackupScope scope) {
             Branches branches = scope.branches();
             StoredHistory main = branches.main();
             return new Restorable(
-                    WindowInfo.of(branches, scope.ownLineage()),
+                    WindowInfo.of(branches, scope.ownLineage(), clock.instant()),
                     main.openGaps(clock.instant()),
                     main.backups().awaitingAcceptance(main.trusted()));
         }

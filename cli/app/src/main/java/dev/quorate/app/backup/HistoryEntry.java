@@ -1,11 +1,13 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.KeyText;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.KeyEvent;
-import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
+import dev.quorate.backup.inspect.TimelinePart.Missing;
 
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +19,7 @@ import java.util.Optional;
 /// An entry in the key history. The `op` field identifies its type.
 public sealed interface HistoryEntry {
     /// The start of a lineage.
-    record Lineage(
-            String op,
-            String lineage,
-            long firstRevision,
-            long lastRevision,
-            Optional<String> origin)
+    record Lineage(String op, @JsonUnwrapped RevisionRange revisions, Optional<String> origin)
             implements HistoryEntry {}
 
     /// A change to one key.
@@ -48,16 +45,14 @@ public sealed interface HistoryEntry {
             implements HistoryEntry {}
 
     /// A range of revisions whose changes are unknown.
-    record Gap(
-            String op, String lineage, long firstRevision, long lastRevision, List<String> reasons)
+    record UnknownChanges(String op, @JsonUnwrapped RevisionRange revisions, List<String> reasons)
             implements HistoryEntry {}
 
     static Lineage of(LineageHistory chapter) {
         return new Lineage(
                 "lineage",
-                chapter.lineage().text(),
-                chapter.ranges().getFirst().first(),
-                chapter.last(),
+                new RevisionRange(
+                        chapter.lineage(), chapter.ranges().getFirst().first(), chapter.last()),
                 chapter.origin().map(Object::toString));
     }
 
@@ -81,8 +76,8 @@ public sealed interface HistoryEntry {
                 values && exists ? base64(event.value()) : null);
     }
 
-    static Gap of(Missing gap) {
-        return new Gap("missing", gap.lineage().text(), gap.first(), gap.last(), gap.reasons());
+    static UnknownChanges of(Missing gap) {
+        return new UnknownChanges("missing", gap.revisions(), gap.reasons());
     }
 
     static String op(KeyEvent event) {

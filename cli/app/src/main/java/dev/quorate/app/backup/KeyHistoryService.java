@@ -6,9 +6,9 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.MassDeletionDetector;
-import dev.quorate.backup.inspect.RevisionRange;
-import dev.quorate.backup.inspect.RevisionRange.Missing;
 import dev.quorate.backup.inspect.Timeline;
+import dev.quorate.backup.inspect.TimelinePart;
+import dev.quorate.backup.inspect.TimelinePart.Missing;
 import dev.quorate.manager.spec.ClusterSpec;
 
 import java.io.IOException;
@@ -24,11 +24,11 @@ public record KeyHistoryService(BackupScope scope) {
     public record Deletions(
             List<DeletionBurst> items,
             long omitted,
-            List<HistoryEntry.Gap> gaps,
-            @JsonIgnore Optional<RevisionRange> newest) {}
+            List<HistoryEntry.UnknownChanges> gaps,
+            @JsonIgnore Optional<TimelinePart> newest) {}
 
     /// Streams the matching changes to a visitor, and returns the newest part of the history.
-    public Optional<RevisionRange> read(
+    public Optional<TimelinePart> read(
             HistoryQuery query, HistoryVisitor visitor, ProgressListener progress)
             throws IOException, InterruptedException {
         return newest(search(query, visitor, progress));
@@ -72,7 +72,7 @@ public record KeyHistoryService(BackupScope scope) {
         }
     }
 
-    private static Optional<RevisionRange> newest(Timeline timeline) {
+    private static Optional<TimelinePart> newest(Timeline timeline) {
         return timeline.lineageHistories().stream()
                 .reduce((_, next) -> next)
                 .flatMap(last ->

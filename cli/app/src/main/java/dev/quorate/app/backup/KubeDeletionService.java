@@ -7,7 +7,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.inspect.HistoryQuery;
-import dev.quorate.backup.inspect.RevisionRange;
+import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.kubernetes.ResourceKey;
 import dev.quorate.restore.kubernetes.IncidentDetector;
@@ -46,9 +46,9 @@ public record KubeDeletionService(BackupScope scope) {
     public record Incidents(
             List<Incident> items,
             long routine,
-            List<HistoryEntry.Gap> gaps,
+            List<HistoryEntry.UnknownChanges> gaps,
             List<String> warnings,
-            @JsonIgnore Optional<RevisionRange> newest,
+            @JsonIgnore Optional<TimelinePart> newest,
             @JsonIgnore boolean kubernetes) {}
 
     /// @param options appended to the restore commands

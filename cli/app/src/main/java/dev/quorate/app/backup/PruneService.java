@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 
 import dev.quorate.app.Caller;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.retention.PrunePlan;
 import dev.quorate.backup.retention.Pruner;
 import dev.quorate.backup.retention.RetentionPolicy;
@@ -23,7 +25,7 @@ public record PruneService(InstantSource clock, BackupScope scope) {
     /// A planned prune.
     ///
     /// @param lost revisions that the spec's retention policy covers but the plan removes
-    public record Plan(PrunePlan details, RetentionPolicy policy, List<Revisions> lost) {
+    public record Plan(PrunePlan details, RetentionPolicy policy, List<RevisionRange> lost) {
         /// Returns the result of a dry run, or of a plan that removes nothing.
         public Result unapplied(boolean dryRun) {
             return result(dryRun, Pruner.Result.NOTHING);
@@ -65,7 +67,7 @@ public record PruneService(InstantSource clock, BackupScope scope) {
             List<Item> removed,
             List<String> orphans,
             List<Segments> archive,
-            List<Revisions> lostRevisions,
+            List<RevisionRange> lostRevisions,
             long storedBytesBefore,
             long storedBytesAfter,
             long freedBytes,
@@ -105,7 +107,9 @@ public record PruneService(InstantSource clock, BackupScope scope) {
         try (var _ = progress.task(BackupService.READING)) {
             var plan = pruner(policy).plan();
             return new Plan(
-                    plan, policy, Revisions.of(plan.lostWithinWindow(configured, clock.instant())));
+                    plan,
+                    policy,
+                    MissingRange.revisionsOf(plan.lostWithinWindow(configured, clock.instant())));
         }
     }
 

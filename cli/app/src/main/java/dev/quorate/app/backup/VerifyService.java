@@ -9,8 +9,10 @@ import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
 import dev.quorate.backup.verify.BackupVerifier;
 import dev.quorate.backup.verify.RepositoryCheck;
 import dev.quorate.backup.verify.RepositoryProblem;
@@ -41,7 +43,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
             List<Item> items,
             int segments,
             long bytes,
-            List<Revisions> pendingRevisions,
+            List<RevisionRange> pendingRevisions,
             Optional<String> newestGood,
             long unreadObjects,
             @JsonIgnore VerificationReport report) {}
@@ -56,7 +58,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
             boolean ok,
             Optional<String> problem,
             List<String> affects,
-            List<Revisions> lostRevisions,
+            List<RevisionRange> lostRevisions,
             Optional<String> note) {}
 
     /// Verifies one backup, or the newest if `id` is null.
@@ -169,7 +171,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                 items,
                 report.segments(),
                 report.bytes(),
-                Revisions.of(report.awaited()),
+                MissingRange.revisionsOf(report.awaited()),
                 report.good().map(Object::toString),
                 report.unread().count(),
                 report);
@@ -192,7 +194,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                 verdict.ok() && scope.verified(),
                 problem,
                 verdict.ok() ? List.of() : List.of(id),
-                Revisions.of(lost),
+                MissingRange.revisionsOf(lost),
                 verdict.note());
     }
 
@@ -203,7 +205,7 @@ public record VerifyService(InstantSource clock, BackupScope scope) {
                 false,
                 Optional.of(problem.problem()),
                 List.of(),
-                Revisions.of(problem.affected()),
+                MissingRange.revisionsOf(problem.affected()),
                 Optional.empty());
     }
 }

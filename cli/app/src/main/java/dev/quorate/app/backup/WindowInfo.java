@@ -1,14 +1,17 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.log.RecoveryWindow.MissingRange;
@@ -19,16 +22,17 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 
-/// The recovery window: the revision ranges that can be restored, and the gaps between them.
+/// Shows the [RecoveryWindow] of each branch in a store.
 ///
 /// @param items the ranges of all branches
 /// @param latest the lineage that `--latest` restores; empty while a fork is undecided
 /// @param branches empty unless the store has several histories
 /// @param healthy false if there is an undecided fork or a suspicious object in the archive
 public record WindowInfo(
-        List<Range> items,
+        List<Item> items,
         Optional<String> latest,
-        List<Gap> gaps,
+        List<MissingRange> gaps,
+        Optional<LatestDrill.Report> lastDrill,
         List<HistoryFindings.Mismatch> mismatches,
         List<BranchInfo> branches,
         List<Unusable> unusable,
@@ -71,30 +75,18 @@ public record WindowInfo(
     /// @param confirmedRevision the revision up to which a snapshot confirms every restore in the
     ///   range
     /// @param snapshots the revisions of the snapshots in the range
-    public record Range(
-            String lineage,
-            long firstRevision,
-            long lastRevision,
+    public record Item(
+            @JsonUnwrapped RevisionRange revisions,
             long confirmedRevision,
             Instant until,
             List<Long> snapshots) {
         /// Each branch has the start of the lineage that it has left.
-        private boolean isStartOf(Range other) {
-            return lineage.equals(other.lineage)
-                    && firstRevision == other.firstRevision
-                    && lastRevision < other.lastRevision;
+        private boolean isStartOf(Item other) {
+            return revisions.lineage().equals(other.revisions.lineage())
+                    && revisions.first() == other.revisions.first()
+                    && revisions.last() < other.revisions.last();
         }
     }
-
-    /// A range of revisions that cannot be restored.
-    ///
-    /// @param intended whether retention removed the revisions
-    public record Gap(
-            String lineage,
-            long firstRevision,
-            long lastRevision,
-            List<String> reasons,
-            @JsonIgnore boolean intended) {}
 
     /// An object in the archive that cannot be used.
     public record Unusable(String object, String reason) {
@@ -110,23 +102,23 @@ public record WindowInfo(
     }
 
     /// @param own the lineage that this manager writes to
-    static WindowInfo of(Branches branches, Optional<LineageId> own) {
+    static WindowInfo of(Branches branches, Optional<LineageId> own, Instant now) {
         var main = branches.main();
         var window = main.window();
         var log = main.log();
         boolean decided = branches.undecided().isEmpty();
-        var items = new LinkedHashSet<Range>();
+        var items = new LinkedHashSet<Item>();
         for (var branch : branches.all()) {
             items.addAll(ranges(branches.historyOf(branch)));
         }
         var latest = Optional.<String>empty();
         if (decided) {
             ranges(main).forEach(items::addLast);
-            latest = window.newest().stream().findFirst().map(range -> range.lineage().text());
+            latest = window.latest().map(range -> range.lineage().text());
         } else {
-            var listed = items.stream().map(Range::lineage).toList();
+            var listed = items.stream().map(item -> item.revisions().lineage()).toList();
             ranges(main).stream()
-                    .filter(range -> !listed.contains(range.lineage()))
+                    .filter(range -> !listed.contains(range.revisions().lineage()))
                     .forEach(items::add);
         }
         boolean ownUnused =
@@ -142,7 +134,8 @@ public record WindowInfo(
         return new WindowInfo(
                 items.stream().filter(range -> items.stream().noneMatch(range::isStartOf)).toList(),
                 latest,
-                window.missing().stream().map(WindowInfo::gap).toList(),
+                window.missing(),
+                window.lastDrill().map(drill -> drill.report(now)),
                 mismatches,
                 branches.all().stream()
                         .map(branch -> BranchInfo.of(branch, branches, own))
@@ -153,25 +146,18 @@ public record WindowInfo(
     }
 
     /// Orders lineages by time, and the ranges within each by revision.
-    private static List<Range> ranges(StoredHistory history) {
+    private static List<Item> ranges(StoredHistory history) {
         var window = history.window();
         var order = window.newest().reversed().stream().map(RecoveryWindow.Range::lineage).toList();
         var evidence = history.evidence();
         return window.ranges().stream()
                 .sorted(Comparator.comparingInt(range -> order.indexOf(range.lineage())))
                 .map(range ->
-                        new Range(
-                                range.lineage().text(),
-                                range.first(),
-                                range.last(),
+                        new Item(
+                                range.revisions(),
                                 evidence.confirmedRevision(range),
                                 range.until(),
                                 range.bases()))
                 .toList();
-    }
-
-    private static Gap gap(MissingRange hole) {
-        return new Gap(
-                hole.lineage().text(), hole.first(), hole.last(), hole.reasons(), hole.intended());
     }
 }

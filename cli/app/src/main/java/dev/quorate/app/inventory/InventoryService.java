@@ -34,7 +34,7 @@ import java.util.Optional;
 public record InventoryService(StoreOpener stores, Cluster cluster) {
     private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(5);
 
-    /// Lists the store and saves a [RepositorySummary], a [StoreListing] and a [StoreInventory].
+    /// Lists the store and saves a [RepositorySummary] and a [StoreInventory].
     ///
     /// @throws OperatorException if the store is unreachable
     public StoreInventory scan() throws IOException {
@@ -70,9 +70,16 @@ public record InventoryService(StoreOpener stores, Cluster cluster) {
                     chain.isPresent()
                             ? estimateRestoreTime(chain.get(), opened, members)
                             : Optional.<Duration>empty();
-            RepositorySummary.of(catalog, log, key, restore, listedAt, opened.address().identity())
+            RepositorySummary.of(
+                            history.window(),
+                            catalog,
+                            log,
+                            key,
+                            restore,
+                            listedAt,
+                            opened.address().identity())
                     .write(cluster.state());
-            StoreListing.of(catalog, log, key, listedAt).write(cluster.state());
+
             return baseline.compare(opened.store(), all.backups(), all.log(), key, listedAt);
         }
     }

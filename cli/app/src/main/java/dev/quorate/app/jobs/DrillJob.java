@@ -16,6 +16,7 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
@@ -26,7 +27,6 @@ import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.spec.local.PortChooser;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.drill.DrillRunner;
-import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.plan.RestoreTarget;
 

@@ -2,13 +2,11 @@ package dev.quorate.app.jobs;
 
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.ScheduleRecords;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.restore.drill.LatestDrill;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -26,18 +24,13 @@ final class EarlierRuns {
     /// Every snapshot is compared with the cluster after its upload. That is no verification job.
     private static final Duration CAPTURE_CHECK = Duration.ofMinutes(1);
 
-    /// How far to look back for a drill that passed.
-    private static final int DRILLS_MAX = 10;
-
     private EarlierRuns() {}
 
     static void record(Cluster cluster, ClusterStore store) throws IOException {
         var key = cluster.pki().signer().verifyingKey();
         var records = new ScheduleRecords(cluster.state());
-        var backups =
-                store.repository().catalog().backups().stream()
-                        .filter(backup -> backup.selectable(key))
-                        .toList();
+        var catalog = store.repository().catalog();
+        var backups = catalog.backups().stream().filter(backup -> backup.selectable(key)).toList();
         var taken = backups.stream().map(backup -> backup.manifest().takenAt()).sorted().toList();
         if (taken.isEmpty()) {
             // Without an archiver, nothing else takes the first snapshot.
@@ -50,14 +43,9 @@ final class EarlierRuns {
         records.recordEarlierRun(
                 JobType.VERIFICATION,
                 verifications(backups).max(Comparator.naturalOrder()).orElse(taken.getFirst()));
-        var drills = DrillRecords.open(store.store(), cluster.name()).newest(key, DRILLS_MAX);
+        var drills = catalog.drills();
         records.recordEarlierRun(
                 JobType.DRILL, drills.isEmpty() ? taken.getFirst() : drills.getFirst().at());
-        if (LatestDrill.read(cluster.state()).isEmpty()) {
-            for (var drill : drills.reversed()) {
-                LatestDrill.write(cluster.state(), drill);
-            }
-        }
     }
 
     private static Stream<Instant> verifications(List<Backup> backups) {

@@ -10,13 +10,14 @@ import dev.quorate.app.backup.KeyHistoryService;
 import dev.quorate.app.kube.ObjectReport.Difference;
 import dev.quorate.app.kube.ObjectReport.Listed;
 import dev.quorate.app.kube.ObjectReport.Version;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.inspect.HistoryQuery;
 import dev.quorate.backup.inspect.HistoryVisitor;
 import dev.quorate.backup.inspect.KeyEvent;
 import dev.quorate.backup.inspect.KeyHistory;
-import dev.quorate.backup.inspect.RevisionRange;
 import dev.quorate.backup.inspect.Timeline;
 import dev.quorate.backup.inspect.Timeline.LineageHistory;
+import dev.quorate.backup.inspect.TimelinePart;
 import dev.quorate.backup.kubernetes.DecodedObject;
 import dev.quorate.backup.kubernetes.LabelSelector;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
@@ -153,8 +154,11 @@ public record ObjectService(
         }
         // The timeline of a repository leaves out imported files.
         var all =
-                new RevisionRange.Stored(
-                        file.lineage(), 1, file.revision(), Instant.EPOCH, file.takenAt(), file);
+                new TimelinePart.Stored(
+                        new RevisionRange(file.lineage(), 1, file.revision()),
+                        Instant.EPOCH,
+                        file.takenAt(),
+                        file);
         var timeline =
                 new Timeline(
                         List.of(
@@ -351,7 +355,7 @@ public record ObjectService(
         }
 
         @Override
-        public void missing(RevisionRange.Missing gap) {
+        public void missing(TimelinePart.Missing gap) {
             warnings.add(
                     "writes in revisions %d to %d may be missing: %s"
                             .formatted(gap.first(), gap.last(), String.join("; ", gap.reasons())));

@@ -7,9 +7,9 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.StableCode;
 import dev.quorate.Text;
-import dev.quorate.app.backup.Revisions;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -230,7 +230,7 @@ public sealed interface RestorePreview {
             var parts = new ArrayList<String>();
             fromRevision.ifPresent(first ->
                     parts.add(
-                            Revisions.text(first, toRevision.orElseThrow())
+                            RevisionRange.text(first, toRevision.orElseThrow())
                                     + events.map(count ->
                                                     " (%s)".formatted(Text.count(count, "change")))
                                             .orElse("")

@@ -5,7 +5,6 @@ import dev.quorate.OperatorException;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.Repositories;
-import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryLedger;
@@ -106,9 +105,8 @@ public record RunbookService(Clusters clusters, Repositories repositories, Insta
                                     RepositorySummary.newestAt(
                                             clock.instant(),
                                             backup -> backup.manifest().takenAt())),
-                    window.newest().stream().findFirst(),
-                    DrillRecords.open(scope.store(), scope.name()).newest(key, 1).stream()
-                            .findFirst(),
+                    window.latest(),
+                    catalog.drills().stream().findFirst(),
                     Optional.empty());
         } catch (OperatorException failed) {
             if (failed.failure() != Failure.STORE_UNREACHABLE) {

@@ -37,7 +37,6 @@ import dev.quorate.manager.state.LockManager.Holder;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.SettingsGate;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.drill.RestoreReadiness;
 
 import java.io.IOException;
@@ -165,7 +164,7 @@ public record FactReader(
                         archiver,
                         archiving,
                         List.copyOf(new ScheduleRecords(state).schedules(spec)),
-                        LatestDrill.read(state),
+                        RepositorySummary.lastDrill(state),
                         readiness(state),
                         secondary(state, spec, start),
                         end)

@@ -1,12 +1,9 @@
 package dev.quorate.app.activity;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.Remedy;
-import dev.quorate.app.inventory.BackupTimeline;
-import dev.quorate.app.inventory.BackupTimeline.Coverage;
-import dev.quorate.app.inventory.BackupTimeline.Snapshot;
-import dev.quorate.app.inventory.StoreListing;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
@@ -14,16 +11,23 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.UnreadObjects;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
+import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.log.LogCatalog;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.RecoveryWindow.Interruption;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.backup.schedule.JobRun;
+import dev.quorate.backup.status.RepositorySummary;
+import dev.quorate.backup.status.RepositorySummary.Snapshot;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.json.RecordFile;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.directory.ManagerState;
-import dev.quorate.restore.drill.LatestDrill;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,13 +85,26 @@ class BackupResultsTest {
                 false);
     }
 
-    private static StoreListing listing(List<Gap> gaps, Backup... backups) {
-        return StoreListing.of(
-                new Catalog("dev", List.of(backups), List.of(), List.of(), UnreadObjects.NONE),
+    private static RepositorySummary listing(List<Gap> gaps, Backup... backups) {
+        var catalog =
+                new Catalog(
+                        "dev",
+                        List.of(backups),
+                        List.of(),
+                        List.of(),
+                        UnreadObjects.NONE,
+                        List.of());
+        var log =
                 new LogCatalog(
-                        "dev", List.of(), gaps, List.of(), List.of(), false, UnreadObjects.NONE),
+                        "dev", List.of(), gaps, List.of(), List.of(), false, UnreadObjects.NONE);
+        return RepositorySummary.of(
+                RecoveryWindow.of(catalog, log, OURS.verifyingKey()),
+                catalog,
+                log,
                 OURS.verifyingKey(),
-                day(9));
+                Optional.empty(),
+                day(9),
+                "file:///store");
     }
 
     @Test
@@ -103,20 +120,16 @@ class BackupResultsTest {
         assertThat(listing.snapshots())
                 .extracting(Snapshot::revision)
                 .containsExactly(10L, 20L, 60L);
-        assertThat(listing.coverage())
+        RecoveryWindow window = listing.window();
+        assertThat(window.ranges())
+                .extracting(Range::revisions, Range::start, Range::end)
                 .containsExactly(
-                        new Coverage(LINEAGE.text(), day(0), day(1), 1, 20),
-                        new Coverage(LINEAGE.text(), day(3), day(3), 50, 60));
-        assertThat(listing.gaps())
-                .containsExactly(
-                        new BackupTimeline.Gap(
-                                LINEAGE.text(),
-                                day(1),
-                                day(3),
-                                21,
-                                49,
-                                List.of("compacted"),
-                                false));
+                        tuple(new RevisionRange(LINEAGE, 1, 20), day(0), day(1)),
+                        tuple(new RevisionRange(LINEAGE, 50, 60), day(3), day(3)));
+        assertThat(window.gaps())
+                .containsExactly(new MissingRange(LINEAGE, 21, 49, List.of("compacted")));
+        assertThat(window.periodOf(window.gaps().getFirst()))
+                .isEqualTo(new Interruption(day(1), day(3)));
     }
 
     @Test

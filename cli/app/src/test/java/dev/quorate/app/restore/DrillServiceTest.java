@@ -13,10 +13,10 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.manager.spec.value.MemberId;
-import dev.quorate.restore.drill.LatestDrill;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -2,13 +2,13 @@ package dev.quorate.daemon.metrics;
 
 import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.model.BackupStatus;
+import dev.quorate.backup.log.LatestDrill;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.backup.status.RepositorySummary.Window;
 import dev.quorate.manager.spec.ClusterSpec.ObjectiveSettings;
-import dev.quorate.restore.drill.LatestDrill;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -78,7 +78,9 @@ record BackupMetrics(ClusterSample sample, Series series) {
                 "Estimated time to restore the latest revision, based on earlier restores and"
                         + " drills; absent before the first one",
                 summary.restoreMillis().map(Duration::ofMillis));
-        summary.window().ifPresent(this::window);
+        if (summary.window().latest().isPresent()) {
+            window(summary.window());
+        }
         for (var level : summary.levels()) {
             var own = series.with("level", level.level());
             own.gauge(
@@ -94,19 +96,20 @@ record BackupMetrics(ClusterSample sample, Series series) {
         }
     }
 
-    private void window(Window window) {
+    private void window(RecoveryWindow window) {
         series.gauge(
                 "quorate_recovery_window_start_timestamp_seconds",
-                "Oldest point in time of the current recovery window",
+                "Oldest point in time after the last gap; includes the lineages before a restore or"
+                        + " a rollback",
                 window.start());
         series.gauge(
                 "quorate_archive_gaps",
                 "Number of gaps in the archive, excluding those left by retention",
-                window.gaps().stream().filter(gap -> !gap.intended()).count());
+                window.gaps().size());
         series.gauge(
                 "quorate_archive_gap_revisions",
                 "Number of revisions in those gaps",
-                window.missingRevisions());
+                window.gaps().stream().mapToLong(gap -> gap.revisions().count()).sum());
     }
 
     private void schedule(Schedule schedule) {

@@ -37,7 +37,6 @@ import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.ReconcileStatus;
 import dev.quorate.manager.state.directory.StoredClusterState;
-import dev.quorate.restore.drill.LatestDrill;
 
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 
@@ -533,7 +532,7 @@ public final class ClusterCollector implements ReconcileListener {
                 now,
                 recovery,
                 read(() -> RepositorySummary.read(state), Optional.empty()),
-                read(() -> LatestDrill.read(state), Optional.empty()),
+                read(() -> RepositorySummary.lastDrill(state), Optional.empty()),
                 read(() -> Optional.of(state.suspensions()), Optional.empty()),
                 read(() -> PerformanceReport.current(state, now), Optional.empty()),
                 store());

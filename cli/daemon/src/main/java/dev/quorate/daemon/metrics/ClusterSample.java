@@ -4,6 +4,7 @@ import dev.quorate.app.automation.StoreProbeResult;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.PerformanceReport;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.ArchiverStatus;
 import dev.quorate.backup.status.LatestBackup;
@@ -14,7 +15,6 @@ import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.ReconcileStatus;
-import dev.quorate.restore.drill.LatestDrill;
 
 import java.time.Instant;
 import java.util.List;

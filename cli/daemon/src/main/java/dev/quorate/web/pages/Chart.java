@@ -7,6 +7,7 @@ import dev.quorate.app.activity.ActivitySeries.Writes;
 import dev.quorate.app.activity.ConditionPeriod;
 import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.inventory.BackupTimeline;
+import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.web.pages.Frame.Link;
 import dev.quorate.web.pages.Lane.Box;
 import dev.quorate.web.pages.Lane.Point;
@@ -322,7 +323,7 @@ record Chart(TimeRange range, ActivitySeries series, String recoveryUrl) {
         return points(
                 "Snapshots",
                 timeline.snapshots(),
-                BackupTimeline.Snapshot::takenAt,
+                RepositorySummary.Snapshot::takenAt,
                 each ->
                         new Point(
                                 x(each.takenAt()),

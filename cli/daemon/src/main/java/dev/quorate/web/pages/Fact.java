@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.MemberFigures;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.app.status.model.Slowdown;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.manager.spec.Capability;
 
 import java.time.Duration;
@@ -176,21 +177,22 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
 
     private static Fact window(ClusterStatus status) {
         var recovery = status.protection();
-        if (recovery.window().isEmpty()) {
+        if (recovery.window().latest().isEmpty()) {
             return new Fact("Recovery window", recovery.newest().isEmpty() ? "none" : UNKNOWN, "")
                     .markedIf(recovery.newest().isEmpty(), Mark.WARNING);
         }
-        var window = recovery.window().get();
-        // Revisions that retention removed are not gaps.
-        var gaps = window.gaps().stream().filter(gap -> !gap.intended()).count();
-        var length = Duration.between(window.start(), recovery.windowEnd().orElseThrow());
-        return new Fact(
-                        "Recovery window",
-                        Text.age(length),
-                        gaps > 0
-                                ? "after " + Text.count(gaps, "gap")
-                                : "from " + TimeRange.minute(window.start()))
-                .markedIf(gaps > 0, Mark.WARNING);
+        RecoveryWindow window = recovery.window();
+        Instant start = window.start().orElseThrow();
+        String detail = "from " + TimeRange.minute(start);
+        if (!window.interruptions().isEmpty()) {
+            detail += ", " + Text.count(window.interruptions().size(), "interruption");
+        }
+        if (!window.gaps().isEmpty()) {
+            detail = "after " + Text.count(window.gaps().size(), "gap");
+        }
+        Duration length = Duration.between(start, recovery.windowEnd().orElseThrow());
+        return new Fact("Recovery window", Text.age(length), detail)
+                .markedIf(!window.gaps().isEmpty(), Mark.WARNING);
     }
 
     private static Fact archiving(ClusterStatus status) {

@@ -4,6 +4,7 @@ import dev.quorate.app.activity.BackupDay;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.MemberStatus;
+import dev.quorate.backup.status.RepositorySummary;
 
 /// A shape and a color, so that no state is shown by color alone. The verdicts come first, worst
 /// first.
@@ -37,7 +38,7 @@ enum Mark {
         this.color = color;
     }
 
-    static Mark of(BackupTimeline.Snapshot snapshot) {
+    static Mark of(RepositorySummary.Snapshot snapshot) {
         return switch (snapshot.level()) {
             case "corrupt" -> BAD;
             case String _ when snapshot.suspect() -> WARNING;

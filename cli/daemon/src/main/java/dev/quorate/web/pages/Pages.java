@@ -9,6 +9,7 @@ import dev.quorate.app.cluster.HistoryItem;
 import dev.quorate.app.cluster.OperationService;
 import dev.quorate.app.inventory.BackupTimeline;
 import dev.quorate.app.status.LiveStatus;
+import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.web.Handler;
 import dev.quorate.web.Request;
 import dev.quorate.web.Response;
@@ -210,7 +211,7 @@ public record Pages(
     private static Optional<Instant> backupsSince(BackupTimeline timeline) {
         List<Instant> times =
                 timeline.snapshots().stream()
-                        .map(BackupTimeline.Snapshot::takenAt)
+                        .map(RepositorySummary.Snapshot::takenAt)
                         .sorted()
                         .toList();
         if (times.isEmpty()) {

@@ -23,6 +23,10 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.app.status.model.MemberFigures;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.daemon.metrics.Metrics;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.web.Request;
@@ -225,16 +229,14 @@ class PagesTest {
         var snapshots =
                 Stream.of("hashkv", "corrupt", "restored")
                         .map(level ->
-                                new BackupTimeline.Snapshot(
+                                new RepositorySummary.Snapshot(
                                         level, "l", 1, NOW.minusSeconds(600), level, false, 1))
                         .toList();
         var gap =
-                new BackupTimeline.Gap(
-                        "l",
+                new BackupTimeline.MissingPeriod(
+                        new RevisionRange(new LineageId("00000000000000c1-aa"), 5, 9),
                         NOW.minusSeconds(900),
                         NOW.minusSeconds(600),
-                        5,
-                        9,
                         List.of("compacted"),
                         false);
         var timeline =
@@ -265,6 +267,58 @@ class PagesTest {
                         "Snapshot corrupt: corrupt (and 2 more; zoom in)",
                         "Revisions 5 to 9 cannot be restored: compacted",
                         "quorate dr drill -c prod");
+    }
+
+    @Test
+    void recoveryWindowIncludesTheLineageBeforeARestore() {
+        var window =
+                new RecoveryWindow(
+                        List.of(
+                                range("00000000000000c1-aa", 50, 20),
+                                range("00000000000000c2-bb", 15, 0)),
+                        List.of(),
+                        Optional.empty());
+        var entry = cluster("prod", 3, window);
+        var timeline = BackupTimeline.of(entry.status().orElseThrow().protection(), List.of());
+
+        var html =
+                render(
+                        "recovery",
+                        Map.of(
+                                "frame",
+                                FRAME,
+                                "entry",
+                                entry,
+                                "chart",
+                                chart(60, 1, _ -> writes(1, 0)),
+                                "timeline",
+                                timeline,
+                                "events",
+                                List.of(),
+                                "at",
+                                Optional.empty(),
+                                "selection",
+                                ""));
+
+        assertThat(text(html))
+                .contains(
+                        "Recovery window 50m",
+                        "1 interruption",
+                        "00000000000000c1-aa",
+                        "00000000000000c2-bb");
+    }
+
+    private static RecoveryWindow.Range range(
+            String lineage, int fromMinutesAgo, int toMinutesAgo) {
+        var end = NOW.minus(Duration.ofMinutes(toMinutesAgo));
+        return new RecoveryWindow.Range(
+                new RevisionRange(new LineageId(lineage), 1, 9),
+                List.of(1L),
+                NOW.minus(Duration.ofMinutes(fromMinutesAgo)),
+                end,
+                end,
+                true,
+                true);
     }
 
     @Test

@@ -12,12 +12,15 @@ import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.Incident;
 import dev.quorate.app.status.model.MemberStatus;
 import dev.quorate.app.status.model.RemediationStatus;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.format.RevisionRange;
+import dev.quorate.backup.log.LatestDrill;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
-import dev.quorate.restore.drill.LatestDrill;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +36,8 @@ import java.util.stream.IntStream;
 
 /// Builds the records that pages show.
 final class SampleRecords {
+
+    private static final LineageId LINEAGE = new LineageId("00000000000000c1-aa");
     static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
     static final Frame FRAME =
             new Frame("test", "/", List.of(), Optional.of(NOW.minusSeconds(3)), NOW);
@@ -52,14 +57,25 @@ final class SampleRecords {
 
     /// Returns a cluster with three members, of which the first `healthy` respond.
     static LiveStatus.Entry cluster(String name, int healthy, Condition... conditions) {
-        var spec = spec(name);
         var window =
-                new RepositorySummary.Window(
-                        NOW.minus(Duration.ofDays(9)),
-                        NOW.minusSeconds(3),
-                        1,
-                        4_811_940,
-                        List.of());
+                new RecoveryWindow(
+                        List.of(
+                                new RecoveryWindow.Range(
+                                        new RevisionRange(LINEAGE, 1, 4_811_940),
+                                        List.of(1L),
+                                        NOW.minus(Duration.ofDays(9)),
+                                        NOW.minusSeconds(3),
+                                        NOW.minusSeconds(3),
+                                        true,
+                                        true)),
+                        List.of(),
+                        Optional.empty());
+        return cluster(name, healthy, window, conditions);
+    }
+
+    static LiveStatus.Entry cluster(
+            String name, int healthy, RecoveryWindow window, Condition... conditions) {
+        var spec = spec(name);
         var newest =
                 Optional.of(
                         new RepositorySummary.Newest(
@@ -69,7 +85,8 @@ final class SampleRecords {
                         1,
                         NOW,
                         newest,
-                        Optional.of(window),
+                        window,
+                        List.of(),
                         List.of(),
                         0,
                         Optional.empty(),
@@ -87,7 +104,7 @@ final class SampleRecords {
         var recovery =
                 new BackupStatus(
                         spec,
-                        window.start(),
+                        window.start().orElseThrow(),
                         true,
                         newest,
                         Optional.of(summary),

@@ -3,17 +3,18 @@ package dev.quorate.app.status.model;
 import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Text;
+import dev.quorate.backup.log.LatestDrill;
+import dev.quorate.backup.log.RecoveryWindow;
+import dev.quorate.backup.log.RecoveryWindow.MissingRange;
+import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.RepositorySummary;
-import dev.quorate.backup.status.RepositorySummary.MissingRange;
 import dev.quorate.backup.status.RepositorySummary.Newest;
-import dev.quorate.backup.status.RepositorySummary.Window;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.drill.RestoreReadiness;
 
 import java.time.Duration;
@@ -50,7 +51,7 @@ public record BackupStatus(
             Optional<Instant> lastSnapshotAt,
             Optional<String> level,
             Optional<Instant> nextSnapshot,
-            Optional<DrillReport> lastDrill,
+            Optional<LatestDrill.Report> lastDrill,
             Optional<Instant> nextDrill,
             Optional<ReadinessReport> restoreInPlace,
             boolean archiving,
@@ -80,14 +81,6 @@ public record BackupStatus(
                     last.notChecked());
         }
     }
-
-    record DrillReport(
-            Instant at,
-            long ageSeconds,
-            boolean passed,
-            Optional<String> problem,
-            Duration seconds,
-            long revision) {}
 
     /// Prefers the repository scan to the local record of the last backup if the scan is newer.
     public static Optional<Newest> newest(
@@ -167,7 +160,7 @@ public record BackupStatus(
     private Optional<Instant> storedUntil() {
         return Stream.of(
                         newest.map(Newest::takenAt),
-                        window().map(Window::end),
+                        window().latest().map(Range::end),
                         usableArchive().flatMap(ArchiverHeartbeat::currentAsOf))
                 .flatMap(Optional::stream)
                 .filter(time -> !time.isAfter(now))
@@ -195,7 +188,7 @@ public record BackupStatus(
     public String restorable() {
         return Stream.of(
                         newest.map(Newest::revision),
-                        window().map(Window::lastRevision),
+                        window().latest().map(Range::last),
                         usableArchive().map(ArchiverHeartbeat::archivedRevision))
                 .flatMap(Optional::stream)
                 .filter(revision -> revision > 0)
@@ -245,26 +238,26 @@ public record BackupStatus(
     public Optional<Long> archivedRevision() {
         return archiver.map(ArchiverHeartbeat::archivedRevision)
                 .filter(revision -> revision > 0)
-                .or(() -> window().map(Window::lastRevision));
+                .or(() -> window().latest().map(Range::last));
     }
 
     /// Returns the recovery window as of the last repository scan.
-    public Optional<Window> window() {
-        return summary.flatMap(RepositorySummary::window);
+    public RecoveryWindow window() {
+        return summary.map(RepositorySummary::window).orElse(RecoveryWindow.EMPTY);
     }
 
     /// Returns the end of the recovery window, including changes archived since the last scan.
     public Optional<Instant> windowEnd() {
-        return window().map(this::endOf);
+        return window().latest().map(this::endOf);
     }
 
-    private Instant endOf(Window window) {
+    private Instant endOf(Range latest) {
         var archived = usableArchive().flatMap(ArchiverHeartbeat::currentAsOf);
         // A time from a clock that was ahead would hide that the archive has stopped.
-        return Stream.concat(Stream.of(window.end()), archived.stream())
+        return Stream.concat(Stream.of(latest.end()), archived.stream())
                 .filter(time -> !time.isAfter(now))
                 .max(Comparator.naturalOrder())
-                .orElse(window.end());
+                .orElse(latest.end());
     }
 
     /// Returns why archiving fails, if it is enabled and should be running.
@@ -297,14 +290,7 @@ public record BackupStatus(
                 newest.map(Newest::takenAt),
                 newest.map(Newest::level),
                 nextRun(JobType.SNAPSHOT),
-                drill.map(last ->
-                        new DrillReport(
-                                last.at(),
-                                Duration.between(last.at(), now).toSeconds(),
-                                last.problem().isEmpty(),
-                                last.problem(),
-                                duration(last),
-                                last.revision())),
+                drill.map(last -> last.report(now)),
                 nextRun(JobType.DRILL),
                 readiness.map(last -> ReadinessReport.of(last, now)),
                 archiving(),
@@ -312,9 +298,9 @@ public record BackupStatus(
                 rpo(),
                 spec.objectives().rpo().map(Duration::toSeconds),
                 objectiveMissed(),
-                window().map(Window::start),
+                window().start(),
                 windowEnd(),
-                window().map(Window::gaps).orElse(List.of()),
+                window().missing(),
                 secondary);
     }
 }

@@ -8,6 +8,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
 import dev.quorate.backup.history.CurrentLineage;
+import dev.quorate.backup.log.LatestDrill;
 import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.control.V2Keys;
@@ -16,7 +17,6 @@ import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.cron.CronSchedule;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
-import dev.quorate.restore.drill.LatestDrill;
 import dev.quorate.restore.rebuild.RevisionBump;
 
 import java.time.Duration;

@@ -1,0 +1,34 @@
+package dev.quorate.backup.format;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+
+/// An inclusive range of revisions in one lineage. A record that says more about such a range
+/// contains this one.
+public record RevisionRange(
+        LineageId lineage,
+        @JsonProperty("firstRevision") long first,
+        @JsonProperty("lastRevision") long last) {
+
+    public boolean contains(long revision) {
+        return first <= revision && revision <= last;
+    }
+
+    /// Returns the number of revisions.
+    public long count() {
+        return last - first + 1;
+    }
+
+    /// Returns `revision 7` or `revisions 7 to 9`.
+    public static String text(long first, long last) {
+        return first == last ? "revision " + first : "revisions %d to %d".formatted(first, last);
+    }
+
+    /// Returns `revision 7` or `revisions 7 to 9`.
+    public String text() {
+        return text(first, last);
+    }
+
+    public String textWithLineage() {
+        return text() + " of lineage " + lineage;
+    }
+}
