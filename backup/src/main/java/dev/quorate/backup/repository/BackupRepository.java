@@ -5,7 +5,6 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.backup.catalog.Backup;
-import dev.quorate.backup.catalog.BackupCorruption;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
@@ -793,7 +792,7 @@ public final class BackupRepository {
         return key.substring(0, key.lastIndexOf('/') + 1);
     }
 
-    /// Stores a snapshot file; see [SnapshotUploader#publish].
+    /// Stores a snapshot file; see [SnapshotUploader].
     public Manifest publish(
             Path file,
             SnapshotUploader.Draft draft,

@@ -14,6 +14,7 @@ import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.segment.LocalSegment;
 import dev.quorate.backup.log.segment.StoredCluster;
+import dev.quorate.backup.repository.BackupCorruption;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.FaultyObjectStore;
 import dev.quorate.backup.repository.GoldenBackup;

@@ -15,6 +15,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.repository.AgeTestKeys;
+import dev.quorate.backup.repository.BackupCorruption;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;

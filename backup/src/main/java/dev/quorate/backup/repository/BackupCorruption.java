@@ -1,4 +1,4 @@
-package dev.quorate.backup.catalog;
+package dev.quorate.backup.repository;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
