@@ -117,7 +117,7 @@ class OutageScreensTest {
         Story.play(story -> {
             story.backUp();
             String restore = "restore run --in-place --latest";
-            story.deployment.manager.plan(31, ModelProgram::kill);
+            story.deployment.manager.plan(30, ModelProgram::kill);
             story.run(restore).expect(137);
 
             expect("interrupted-restore", story);
