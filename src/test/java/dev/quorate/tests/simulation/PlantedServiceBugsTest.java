@@ -1,8 +1,8 @@
 package dev.quorate.tests.simulation;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.quorate.manager.simulation.PlantedSource;
 import dev.quorate.manager.simulation.Violation;
 
 import org.junit.jupiter.api.Test;
@@ -11,15 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 
-import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashSet;
 import java.util.List;
-
-import javax.tools.ToolProvider;
 
 /// Plants a bug in the source of a real service, and requires that a scenario fails.
 class PlantedServiceBugsTest {
@@ -183,8 +177,6 @@ class PlantedServiceBugsTest {
     @ParameterizedTest
     @FieldSource("BUGS")
     void scenarioFails(Bug bug, @TempDir Path directory) throws Exception {
-        compile(bug, directory);
-
         assertThatThrownBy(() -> play(bug, directory))
                 .isInstanceOf(InvocationTargetException.class)
                 .rootCause()
@@ -194,7 +186,9 @@ class PlantedServiceBugsTest {
     /// Shows that the class loader alone makes no scenario fail.
     @Test
     void scenarioPassesWithoutTheBug(@TempDir Path empty) throws Exception {
-        play(BUGS.getFirst(), empty);
+        Bug first = BUGS.getFirst();
+
+        play(new Bug(List.of(), first.test(), first.scenario()), empty);
     }
 
     @ParameterizedTest
@@ -206,8 +200,7 @@ class PlantedServiceBugsTest {
                 + " log-before-start"
     })
     void wrongRepairOfAnAdoptedMemberViolatesAnInvariant(
-            String planner, String right, String wrong, String invariant, @TempDir Path directory)
-            throws IOException {
+            String planner, String right, String wrong, String invariant, @TempDir Path directory) {
         // A command's preview would reject a wrong join before the first step, so only the daemon
         // gets it.
         String inDaemon = wrong.replace("DAEMON", "context.operation().unattended()");
@@ -218,7 +211,6 @@ class PlantedServiceBugsTest {
                         inDaemon,
                         AdoptedRepairScenariosTest.class,
                         "finishesAReplacementThatHasTimedOut");
-        compile(bug, directory);
 
         assertThatThrownBy(() -> play(bug, directory))
                 .rootCause()
@@ -227,8 +219,7 @@ class PlantedServiceBugsTest {
 
     /// The adoption starts from the defaults, and gets past the gate without asking.
     @Test
-    void adoptionThatReturnsToTheDefaultsDeletesBackups(@TempDir Path directory)
-            throws IOException {
+    void adoptionThatReturnsToTheDefaultsDeletesBackups(@TempDir Path directory) {
         var bug =
                 new Bug(
                         List.of(
@@ -248,7 +239,6 @@ class PlantedServiceBugsTest {
                                             + " plan.baseline())));")),
                         SettingsSimulationTest.class,
                         "adoptionAfterForgettingKeepsTheRetention");
-        compile(bug, directory);
 
         assertThatThrownBy(() -> play(bug, directory))
                 .rootCause()
@@ -257,8 +247,7 @@ class PlantedServiceBugsTest {
 
     /// The machine registers as a manager, and its file counts as a confirmation of what it omits.
     @Test
-    void machineForRestoresThatActsAsAManagerWritesPlainText(@TempDir Path directory)
-            throws IOException {
+    void machineForRestoresThatActsAsAManagerWritesPlainText(@TempDir Path directory) {
         var bug =
                 new Bug(
                         "adoption/AdoptionService",
@@ -268,75 +257,24 @@ class PlantedServiceBugsTest {
                                 + " \"backup.retention.window\"))",
                         SettingsSimulationTest.class,
                         "machineThatOnlyRestoresEncryptsItsBackups");
-        compile(bug, directory);
 
         assertThatThrownBy(() -> play(bug, directory))
                 .rootCause()
                 .hasMessageContainingAll("chosen-readers: ", "restore-only: ");
     }
 
-    private static void compile(Bug bug, Path directory) throws IOException {
-        var arguments = new LinkedHashSet<>(List.of("-proc:none", "-d", directory.toString()));
+    private static void play(Bug bug, Path directory) throws Exception {
+        var planted = new PlantedSource(directory);
         for (Edit edit : bug.edits()) {
-            Path planted = directory.resolve(edit.source().getFileName());
-            String source = Files.readString(Files.exists(planted) ? planted : edit.source());
-            assertThat(source).containsOnlyOnce(edit.right());
-            Files.writeString(planted, source.replace(edit.right(), edit.wrong()));
-            arguments.add(planted.toString());
+            planted.replace(edit.source(), edit.right(), edit.wrong());
         }
-
-        assertThat(
-                        ToolProvider.getSystemJavaCompiler()
-                                .run(null, null, null, arguments.toArray(String[]::new)))
-                .isZero();
-    }
-
-    private static void play(Bug bug, Path classes) throws ReflectiveOperationException {
         Class<?> test =
-                new Overlay(classes, bug.inPlanner() ? "\\w+" : "app|cli|daemon|web|tests")
+                planted.load(bug.inPlanner() ? "\\w+" : "app|cli|daemon|web|tests")
                         .loadClass(bug.test().getName());
         var constructor = test.getDeclaredConstructor();
         var scenario = test.getDeclaredMethod(bug.scenario());
         constructor.setAccessible(true);
         scenario.setAccessible(true);
         scenario.invoke(constructor.newInstance());
-    }
-
-    /// Loads a layer and its users again, and prefers the classes in a directory.
-    private static final class Overlay extends ClassLoader {
-        private final Path classes;
-        private final String packages;
-
-        /// @param packages a pattern for the packages below `dev.quorate`
-        Overlay(Path classes, String packages) {
-            super(Overlay.class.getClassLoader());
-            this.classes = classes;
-            this.packages = packages;
-        }
-
-        @Override
-        protected synchronized Class<?> loadClass(String name, boolean resolve)
-                throws ClassNotFoundException {
-            if (!name.matches("dev\\.quorate\\.(" + packages + ").*")) {
-                return super.loadClass(name, resolve);
-            }
-            Class<?> loaded = findLoadedClass(name);
-            if (loaded != null) {
-                return loaded;
-            }
-            String file = name.replace('.', '/') + ".class";
-            try (InputStream in =
-                    Files.exists(classes.resolve(file))
-                            ? Files.newInputStream(classes.resolve(file))
-                            : getResourceAsStream(file)) {
-                if (in == null) {
-                    throw new ClassNotFoundException(name);
-                }
-                byte[] bytes = in.readAllBytes();
-                return defineClass(name, bytes, 0, bytes.length);
-            } catch (IOException unreadable) {
-                throw new ClassNotFoundException(name, unreadable);
-            }
-        }
     }
 }

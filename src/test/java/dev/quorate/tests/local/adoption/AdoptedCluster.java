@@ -63,13 +63,15 @@ public final class AdoptedCluster {
         this.directory = directory;
     }
 
+    /// Returns a cluster that a daemon with `--spec` registers.
+    static AdoptedCluster ofPod(Quorate pod, ExternalEtcd etcd, Path directory) {
+        return new AdoptedCluster(directory, pod, etcd);
+    }
+
     /// Copies the only member's data and the state directory to another machine, as a restore of a
     /// virtual machine does. The daemon must be stopped.
     AdoptedCluster cloneTo(Quorate machine, ExternalEtcd other) throws Exception {
-        etcd.member(1).stop();
-        other.member(1).stop();
-        Directories.delete(other.member(1).dataDirectory());
-        Directories.copy(etcd.member(1).dataDirectory(), other.member(1).dataDirectory());
+        copyData(etcd, other);
         assertThat(
                         new ProcessBuilder(
                                         "cp",
@@ -85,11 +87,19 @@ public final class AdoptedCluster {
                 Files.readString(spec)
                         .replace(etcd.member(1).clientUrl(), other.member(1).clientUrl()));
         keepSettingsVersion(machine);
+        return new AdoptedCluster(directory, machine, other);
+    }
+
+    /// Replaces the data of the only member of `other`.
+    static void copyData(ExternalEtcd etcd, ExternalEtcd other) throws Exception {
+        etcd.member(1).stop();
+        other.member(1).stop();
+        Directories.delete(other.member(1).dataDirectory());
+        Directories.copy(etcd.member(1).dataDirectory(), other.member(1).dataDirectory());
         for (var cluster : List.of(etcd, other)) {
             cluster.member(1).start();
             cluster.awaitReady();
         }
-        return new AdoptedCluster(directory, machine, other);
     }
 
     /// Waits until a lineage is restorable up to exactly this revision.

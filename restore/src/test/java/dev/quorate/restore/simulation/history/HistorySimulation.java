@@ -11,6 +11,7 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ForwardingStore;
 import dev.quorate.backup.store.StoredObject;
 import dev.quorate.restore.plan.RestoreTarget;
+import dev.quorate.restore.simulation.history.Node.Writer;
 import dev.quorate.restore.simulation.history.Restores.Restored;
 
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -35,8 +37,10 @@ import java.util.stream.Stream;
 /// - While a minority serves, `--latest` is a state of the real cluster.
 /// - Once the daemons have settled, `--latest` on each node is the data of that node.
 /// - Without faults, nothing is refused, and everything up to the last snapshot is confirmed.
+/// - [OwnDataInvariants] hold for each new pod, whenever the [Operator] reads a status, and after
+///   the operator has followed its advice.
 final class HistorySimulation {
-    private static final int STEPS = 45;
+    private static final int STEPS = 36;
     private static final int NODES_MAX = 3;
     private static final int SAMPLES_PER_RANGE = 2;
 
@@ -48,11 +52,15 @@ final class HistorySimulation {
         COMPACT(2, false),
         RESTART(1, false),
         LOSE_STATE(1, false),
+        REPLACE_POD(2, false),
+        STATUS(1, false),
+        FOLLOW_ADVICE(1, false),
         MERGE(1, false),
         PRUNE(2, false),
         COPY(1, false),
         RESTORE(1, false),
-        CLONE(1, true),
+        CLONE(2, true),
+        STOP(1, true),
         ROLL_BACK(1, true),
         EMPTY_MEMBER(1, true),
         LIE(2, true);
@@ -65,6 +73,9 @@ final class HistorySimulation {
             this.fault = fault;
         }
     }
+
+    private static final Set<Action> NEED_DAEMON =
+            EnumSet.of(Action.ARCHIVE, Action.MERGE, Action.LIE);
 
     /// A defect that the simulation must find.
     enum PlantedBug {
@@ -92,6 +103,8 @@ final class HistorySimulation {
     private record Lie(Node node, String value, long revision, LineageId lineage) {}
 
     private final HistoryWorld world;
+    private final Operator operator;
+    private final OwnDataInvariants ownData;
     private final Random random;
     private final PlantedBug bug;
     private final boolean faults;
@@ -101,6 +114,8 @@ final class HistorySimulation {
 
     private HistorySimulation(HistoryWorld world, long seed, PlantedBug bug) {
         this.world = world;
+        this.operator = new Operator(world);
+        this.ownData = new OwnDataInvariants(world);
         this.random = new Random(new SplittableRandom(seed).nextLong());
         this.bug = bug;
         this.faults = seed % 5 != 0;
@@ -127,52 +142,126 @@ final class HistorySimulation {
     }
 
     private void play() throws Exception {
-        world.addProduction().archive();
+        Node production = world.addProduction();
+        chooseWriter(production);
+        production.protect();
         for (int step = 0; step < STEPS; step++) {
             world.pass(Duration.ofMinutes(1 + random.nextInt(90)));
             var node = world.nodes.get(random.nextInt(world.nodes.size()));
-            var action = actions.get(random.nextInt(actions.size()));
+            Action action = nextAction();
             world.log("%s at %d: %s".formatted(node.name, node.revision(), action));
-            act(node, action);
+            if (node.writer == Writer.DAEMON || !NEED_DAEMON.contains(action)) {
+                act(node, action);
+            }
         }
         checkAllBranches(world.primary);
         settle();
         world.copyToSecondary();
         for (var store : List.of(world.primary, world.secondary)) {
             for (var node : world.nodes) {
-                checkLatest(node, store);
+                if (!takesCloneForRollback(node)) {
+                    checkLatest(node, store);
+                }
             }
         }
         checkAllBranches(world.secondary);
+        followAdvice(world.nodes.get(random.nextInt(world.nodes.size())));
+    }
+
+    /// A new pod has the most to get wrong while there are several writers.
+    private Action nextAction() {
+        if (world.hasSeveralWriters() && random.nextInt(8) == 0) {
+            return Action.REPLACE_POD;
+        }
+        return actions.get(random.nextInt(actions.size()));
+    }
+
+    private void chooseWriter(Node node) {
+        List<Writer> writers =
+                List.of(
+                        Writer.DAEMON,
+                        Writer.DAEMON,
+                        Writer.DAEMON,
+                        Writer.COMMAND,
+                        Writer.STATELESS_COMMAND);
+        node.writer = writers.get(random.nextInt(writers.size()));
+        world.log("%s is a %s".formatted(node.name, node.writer));
     }
 
     private void act(Node node, Action action) throws Exception {
         switch (action) {
             case WRITE -> node.write(1 + random.nextInt(7));
             case ARCHIVE -> node.archive();
-            case AUDIT -> node.audit();
+            case AUDIT -> node.protect();
             case BACK_UP -> backUp(node);
             case COMPACT -> compact(node);
             case RESTART -> node.stopDaemon();
             case LOSE_STATE -> node.loseState();
+            case REPLACE_POD -> replacePod(node);
+            case STATUS -> readStatus(node);
+            case FOLLOW_ADVICE -> followAdvice(node);
             case MERGE -> node.archive().deleteMergedParts();
             case PRUNE -> prune(node, random.nextBoolean() ? world.primary : world.secondary);
             case COPY -> world.copyToSecondary();
             case RESTORE -> checkAllBranches(world.primary);
-            case CLONE -> {
-                if (world.nodes.size() < NODES_MAX) {
-                    node.copy(random.nextInt(2) * random.nextInt(6));
-                }
-            }
+            case CLONE -> clone(node);
+            case STOP -> stop(node);
             case ROLL_BACK -> rollBack(node);
             case EMPTY_MEMBER -> serveEmptiedMember(node);
             case LIE -> lie(node);
         }
     }
 
+    private void clone(Node node) throws Exception {
+        if (world.nodes.size() == NODES_MAX) {
+            return;
+        }
+        Node clone = node.copy(random.nextInt(2) * random.nextInt(6));
+        if (random.nextBoolean()) {
+            chooseWriter(clone);
+        }
+        // Random steps rarely complete a fork before the run ends.
+        for (Node side : List.of(clone, node, clone).subList(0, random.nextInt(4))) {
+            side.write(1 + random.nextInt(7));
+            side.protect();
+        }
+    }
+
+    private void stop(Node node) throws Exception {
+        if (world.nodes.size() > 1) {
+            world.stop(node);
+        }
+    }
+
+    private void replacePod(Node node) throws Exception {
+        // The compaction would leave the changes since the last snapshot unconfirmed for good.
+        if (!faults) {
+            archiveIfDaemon(node);
+            node.backUp();
+            node.protect();
+        }
+        forgetLies(node);
+        node.replacePod(1 + random.nextInt(20));
+        ownData.check(node);
+    }
+
+    private void readStatus(Node node) throws Exception {
+        // A wrong change is the latest point until a snapshot contradicts it.
+        if (actions.contains(Action.LIE)) {
+            backUp(node);
+        }
+        node.protect();
+        ownData.check(node);
+    }
+
+    private void followAdvice(Node node) throws Exception {
+        operator.followAdvice(node);
+        readStatus(node);
+    }
+
     private void backUp(Node node) throws Exception {
         if (!faults) {
-            node.archive();
+            archiveIfDaemon(node);
         }
         var before = node.lineage();
         var snapshot = node.backUp();
@@ -195,12 +284,22 @@ final class HistorySimulation {
 
     private void compact(Node node) throws Exception {
         if (!faults || node.daemon().isPresent()) {
-            node.archive();
+            archiveIfDaemon(node);
         }
         node.etcd.data.compact(Math.max(1, node.revision() - random.nextInt(4)));
         if (node.daemon().isEmpty()) {
-            // The chain may end here, and no later snapshot can be compared with it.
-            lies.removeIf(lie -> lie.node().equals(node));
+            forgetLies(node);
+        }
+    }
+
+    /// After a compaction without a daemon, no snapshot can be compared with the chain.
+    private void forgetLies(Node node) {
+        lies.removeIf(lie -> lie.node().equals(node));
+    }
+
+    private static void archiveIfDaemon(Node node) throws Exception {
+        if (node.writer == Writer.DAEMON) {
+            node.archive();
         }
     }
 
@@ -221,20 +320,29 @@ final class HistorySimulation {
     }
 
     private void serveEmptiedMember(Node node) throws Exception {
-        node.audit();
+        node.protect();
         var emptied = world.emptyHistory();
         node.etcd.alone = Optional.of(emptied);
         node.etcd.listsDepartedMembers = bug == PlantedBug.MINORITY_NOT_NOTICED;
         node.write(1 + random.nextInt(30));
-        node.archive();
+        store(node);
         node.write(random.nextInt(4));
-        node.archive();
+        store(node);
         var latest = attempt(() -> Restores.on(node, world.primary).latest());
         assertThat(latest.filter(restored -> restored.equalsStateOf(emptied)).isPresent())
                 .as("--latest is the emptied member")
                 .isFalse();
         node.etcd.alone = Optional.empty();
-        node.archive();
+        store(node);
+    }
+
+    /// Stores the current data. Unlike in [Node#protect], a daemon does not read the store.
+    private static void store(Node node) throws Exception {
+        if (node.writer == Writer.DAEMON) {
+            node.archive();
+        } else {
+            node.backUp();
+        }
     }
 
     private void prune(Node node, BackupStore store) throws Exception {
@@ -255,20 +363,22 @@ final class HistorySimulation {
         for (int round = 0; round < 3; round++) {
             for (var node : world.nodes) {
                 node.write(2);
-                node.audit();
+                node.protect();
             }
         }
         for (var node : world.nodes) {
             backUp(node);
         }
         for (var node : world.nodes) {
-            node.audit();
+            node.protect();
             var others =
                     node.findings().branches().stream().filter(branch -> !branch.own()).count();
-            assertThat(others)
-                    .as("the other branches that %s reports", node.name)
-                    .isGreaterThanOrEqualTo(world.nodes.size() - 1);
-            if (world.nodes.size() == 1) {
+            if (world.nodes.stream().noneMatch(this::takesCloneForRollback)) {
+                assertThat(others)
+                        .as("the other branches that %s reports", node.name)
+                        .isGreaterThanOrEqualTo(world.nodes.size() - 1);
+            }
+            if (!world.hasSeveralWriters()) {
                 assertThat(others).as("a fork without a clone").isZero();
             }
             if (!actions.contains(Action.LIE)) {
@@ -277,15 +387,22 @@ final class HistorySimulation {
         }
     }
 
+    /// Two writers that never have a state cannot tell each other's snapshots from a rollback.
+    private boolean takesCloneForRollback(Node node) {
+        return node.writer == Writer.STATELESS_COMMAND
+                && world.nodes.stream()
+                                .filter(other -> other.writer == Writer.STATELESS_COMMAND)
+                                .count()
+                        > 1;
+    }
+
     private void checkLatest(Node node, BackupStore store) throws Exception {
         var restores =
                 bug == PlantedBug.BRANCHES_IGNORED
                         ? new Restores(world, store, world.stored(store))
                         : Restores.on(node, store);
         var latest = restores.latest();
-        // A backup that has lost half of its keys is suspect, and is never the base of a restore.
-        if (restores.history().backups().backups().stream()
-                .noneMatch(backup -> backup.manifest().suspect())) {
+        if (!restores.hasSuspectBackup()) {
             assertThat(latest.revision())
                     .as("the latest revision on %s", node.name)
                     .isEqualTo(node.revision());

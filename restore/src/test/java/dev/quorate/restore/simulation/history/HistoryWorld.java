@@ -55,7 +55,12 @@ final class HistoryWorld implements Clock, Closeable {
     private static final RetentionPolicy POLICY =
             new RetentionPolicy(1, Duration.ofDays(1), 1, 0, 0);
 
+    /// The nodes that are running.
     final List<Node> nodes = new ArrayList<>();
+
+    /// The nodes that have run since an operator last chose a branch.
+    final List<Node> writers = new ArrayList<>();
+
     final List<SmallEtcd> histories = new ArrayList<>();
     final BackupStore primary;
     final BackupStore secondary;
@@ -73,6 +78,7 @@ final class HistoryWorld implements Clock, Closeable {
             new AtomicLong(Instant.parse("2026-03-02T00:00:00Z").toEpochMilli());
     private final StringBuilder trace = new StringBuilder();
     private int serial;
+    private int nodesAdded;
 
     HistoryWorld(Path parent, long seed, boolean encrypted, UnaryOperator<BackupStore> wrapper)
             throws IOException {
@@ -145,8 +151,30 @@ final class HistoryWorld implements Clock, Closeable {
     Node add(SmallEtcd data, Path stateToCopy) throws IOException {
         // The copied heartbeat must be stale, as it is after a machine has booted.
         pass(Duration.ofMinutes(1));
-        nodes.add(new Node(this, "node" + nodes.size(), data, stateToCopy));
-        return nodes.getLast();
+        var node = new Node(this, "node" + nodesAdded++, data, stateToCopy);
+        nodes.add(node);
+        writers.add(node);
+        return node;
+    }
+
+    /// Stops a node for good.
+    void stop(Node node) throws Exception {
+        node.stopDaemon();
+        nodes.remove(node);
+    }
+
+    /// Ends a fork after the operator has chosen the branch of one node.
+    void stopAllExcept(Node real) throws Exception {
+        for (Node node : List.copyOf(nodes)) {
+            if (!node.equals(real)) {
+                stop(node);
+            }
+        }
+        writers.retainAll(nodes);
+    }
+
+    boolean hasSeveralWriters() {
+        return writers.size() > 1;
     }
 
     /// Adds a node with some data and one backup.

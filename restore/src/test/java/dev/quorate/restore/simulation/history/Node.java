@@ -17,14 +17,30 @@ import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /// A machine with an adopted cluster and a state directory.
 final class Node {
+    /// How a node protects its cluster.
+    enum Writer {
+        DAEMON,
+        /// Only `backup now`, as from cron.
+        COMMAND,
+        /// Only `backup now`, each time in a new pod.
+        STATELESS_COMMAND
+    }
+
     final HistoryWorld world;
     final String name;
     final ModelCluster etcd;
+    final Past past = new Past();
+    Writer writer = Writer.DAEMON;
+    private boolean stateIsNew;
+    private boolean rolledBack;
+    private long seenRevision;
+    private long snapshotRevision;
     private Path stateDirectory;
     private Cluster cluster;
     private Optional<ModelDaemon> daemon = Optional.empty();
@@ -33,6 +49,7 @@ final class Node {
         this.world = world;
         this.name = name;
         this.etcd = new ModelCluster(data);
+        past.add(data);
         this.stateDirectory = world.copyOf(stateToCopy);
         this.cluster = open(stateDirectory, etcd, world);
     }
@@ -58,7 +75,13 @@ final class Node {
 
     /// Copies the state directory, and the data as it was some revisions earlier.
     Node copy(int revisionsBehind) throws IOException {
-        return world.add(world.fork(etcd.data, revisionsBehind), stateDirectory);
+        Node clone = world.add(world.fork(etcd.data, revisionsBehind), stateDirectory);
+        clone.past.add(past);
+        clone.writer = writer;
+        clone.stateIsNew = stateIsNew;
+        clone.seenRevision = seenRevision;
+        clone.rolledBack = rolledBack || revisionsBehind > 0;
+        return clone;
     }
 
     /// Returns another manager of the same cluster.
@@ -70,6 +93,7 @@ final class Node {
         for (int i = 0; i < revisions; i++) {
             etcd.serving().write(world.instant(), world.newValue());
         }
+        past.add(etcd.serving());
     }
 
     /// Writes until a revision puts a value, which the watch will get wrong. Returns that value.
@@ -79,6 +103,7 @@ final class Node {
             etcd.serving().write(world.instant(), value);
             if (countKeysWith(value) == 1) {
                 etcd.lies.add(value);
+                past.add(etcd.serving());
                 return value;
             }
         }
@@ -100,10 +125,53 @@ final class Node {
 
     void rollBack(int revisions) {
         etcd.data = world.fork(etcd.data, revisions);
+        rolledBack = true;
+    }
+
+    /// Stores the current data in this node's way, and reads what others have stored.
+    void protect() throws Exception {
+        if (writer == Writer.DAEMON) {
+            audit();
+        } else {
+            backUp();
+        }
+    }
+
+    /// Adds the data of the other writers to this node's past, in the cases where Quorate cannot
+    /// tell them from that past:
+    ///
+    /// - A new state finds a store without a fork. The newest objects are then the cluster's own,
+    ///   from before a compaction or a rollback, or those of a clone that nobody has noticed.
+    /// - The cluster was rolled back. The objects that it contradicts may all be its own.
+    /// - A clone has only archived changes, and a compaction hides them. The state may have missed
+    ///   its own last uploads in the same way, after a crash.
+    private void acceptWhatItCannotKnow() throws IOException {
+        if (rolledBack || (stateIsNew && world.branches().undecided().isEmpty())) {
+            world.writers.forEach(other -> past.add(other.past));
+        }
+        for (Node other : world.writers) {
+            if (cannotCompareArchiveOf(other)) {
+                past.add(other.past);
+            }
+        }
+        rolledBack = false;
+        stateIsNew = false;
+        seenRevision = revision();
+    }
+
+    private boolean cannotCompareArchiveOf(Node other) throws IOException {
+        return daemon.isEmpty()
+                && other.writer == Writer.DAEMON
+                && other.snapshotRevision <= seenRevision
+                && seenRevision < other.seenRevision
+                && other.seenRevision <= etcd.serving().compactRevision()
+                && lineage().isPresent()
+                && lineage().equals(other.lineage());
     }
 
     /// Starts the daemon if necessary, and lets it upload all changes.
     ModelDaemon archive() throws Exception {
+        acceptWhatItCannotKnow();
         if (daemon.isEmpty()) {
             daemon = Optional.of(new ModelDaemon(this, world.newWriter(name)));
         }
@@ -128,10 +196,23 @@ final class Node {
         stopDaemon();
         stateDirectory = world.copyOf(world.newState);
         cluster = open(stateDirectory, etcd, world);
+        stateIsNew = true;
+    }
+
+    /// Replaces the pod. While it is down, the cluster takes writes and compacts them.
+    void replacePod(int writes) throws Exception {
+        loseState();
+        write(writes);
+        compact();
+        protect();
     }
 
     /// Runs `backup now`.
     Manifest backUp() throws Exception {
+        if (writer == Writer.STATELESS_COMMAND) {
+            loseState();
+        }
+        acceptWhatItCannotKnow();
         if (daemon.isPresent()) {
             daemon.get().heartbeat();
         }
@@ -145,6 +226,7 @@ final class Node {
                     new SnapshotBackup(
                             cluster, world.repository(), "test", world, TransferListener.none());
             var manifest = options.apply(backup).run(lock, cluster.backupStore()).manifest();
+            snapshotRevision = manifest.revision();
             world.log(
                     "  %s stored revision %d in %s (%s) %s"
                             .formatted(
@@ -161,7 +243,17 @@ final class Node {
         return HistoryLedger.of(cluster).lastLineage();
     }
 
+    /// Returns the argument of the `backup choose-branch` that status prints here.
+    Optional<String> offeredBranch() throws IOException {
+        return findings().branches().stream()
+                .filter(HistoryFindings.BranchSummary::own)
+                .map(HistoryFindings.BranchSummary::id)
+                .findFirst();
+    }
+
+    /// Returns what status reports. Without a daemon, nothing is recorded until there is a finding.
     HistoryFindings findings() throws IOException {
-        return HistoryLedger.findings(cluster.state()).orElseThrow();
+        return HistoryLedger.findings(cluster.state())
+                .orElse(new HistoryFindings(1, world.instant(), List.of(), List.of()));
     }
 }

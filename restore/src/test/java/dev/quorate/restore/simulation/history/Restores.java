@@ -84,12 +84,12 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
             Optional<String> branch)
             throws Exception {
         var selector =
-                new BranchSelector(
-                        world.stored(store),
-                        new UnrecordedForks(log(world, store), () -> world.scratch),
-                        live,
-                        own);
+                new BranchSelector(world.stored(store), unrecordedForks(world, store), live, own);
         return new Restores(world, store, selector.select(branch, Optional.empty()).history());
+    }
+
+    static UnrecordedForks unrecordedForks(HistoryWorld world, BackupStore store) {
+        return new UnrecordedForks(log(world, store), () -> world.scratch);
     }
 
     private static ChangeLog log(HistoryWorld world, BackupStore store) {
@@ -100,6 +100,11 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
 
     Restores allowingMismatch() {
         return new Restores(world, store, history.withMismatchAllowed(true));
+    }
+
+    /// A backup that has lost half of its keys is suspect, and `--latest` never starts from it.
+    boolean hasSuspectBackup() {
+        return history.backups().backups().stream().anyMatch(backup -> backup.manifest().suspect());
     }
 
     Restored latest() throws Exception {

@@ -1,0 +1,94 @@
+package dev.quorate.restore.simulation.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.backup.history.HistoryFindings.BranchSummary;
+import dev.quorate.restore.simulation.history.Node.Writer;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// Tests a pod that starts without a state, after a compaction has removed every revision that the
+/// store knows.
+class NewPodScenariosTest {
+    @TempDir private Path directory;
+    private HistoryWorld world;
+    private OwnDataInvariants invariants;
+    private Node production;
+
+    @BeforeEach
+    void adopt() throws Exception {
+        world = new HistoryWorld(directory, 1, false, store -> store);
+        invariants = new OwnDataInvariants(world);
+        production = world.addProduction();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        world.close();
+    }
+
+    /// A clone that is ahead contradicts the new pod's snapshot, as the time before a rollback
+    /// does. A clone that is behind cannot be compared with it.
+    @ParameterizedTest
+    @CsvSource({"DAEMON, 3", "DAEMON, 20", "COMMAND, 3", "COMMAND, 20"})
+    void printedChoiceAfterAForkRestoresTheRealCluster(Writer writer, int writesOfClone)
+            throws Exception {
+        production.writer = writer;
+        production.protect();
+        production.stopDaemon();
+        Node clone = production.copy(0);
+        production.write(4);
+        clone.write(writesOfClone);
+        clone.protect();
+        production.protect();
+        assertThat(production.findings().branches()).hasSize(2);
+        world.stop(clone);
+
+        production.replacePod(5);
+
+        invariants.check(production);
+        assertThat(production.findings().branches())
+                .hasSize(3)
+                .filteredOn(BranchSummary::own)
+                .singleElement()
+                .returns(true, BranchSummary::unconfirmed);
+        assertThatThrownBy(() -> Restores.elsewhere(world, world.primary, Optional.empty()))
+                .isInstanceOfSatisfying(
+                        OperatorException.class,
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.HISTORY_FORKED));
+
+        new Operator(world).followAdvice(production);
+        production.replacePod(5);
+
+        assertThat(world.hasSeveralWriters()).isFalse();
+        invariants.check(production);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void onlyWriterStaysInItsLineage(Writer writer) throws Exception {
+        production.writer = writer;
+
+        for (int day = 0; day < 2; day++) {
+            production.replacePod(5);
+            production.write(5);
+            production.compact();
+            production.protect();
+        }
+
+        invariants.check(production);
+        assertThat(world.stored(world.primary).lineages().manifests()).hasSize(1);
+    }
+}
