@@ -103,7 +103,12 @@ public final class EvidenceCollector {
                             .filter(beat ->
                                     beat.state().equals(ArchiverStatus.State.STREAMING.text()))
                             .isPresent();
-            boolean watched = streaming && !minority && !lineages.minority(lineage);
+            // Only a comparison with the store can decide where a closed lineage continues.
+            boolean watched =
+                    streaming
+                            && !minority
+                            && !lineages.minority(lineage)
+                            && !lineages.closed(lineage);
             return new Situation(
                     lineage, lineages, minority, ownerMayRestore, watched, ArchiverFindings.NONE);
         }

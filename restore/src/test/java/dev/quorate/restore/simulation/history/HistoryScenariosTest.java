@@ -334,6 +334,17 @@ class HistoryScenariosTest {
     }
 
     @Test
+    void backsUpBeforeTheDaemonHasNoticedThatACloneClosedItsLineage() throws Exception {
+        writeAndArchive(production, 6);
+        production.copy(3).archive();
+
+        production.backUp();
+
+        assertThat(production.findings().branches()).hasSize(2);
+        assertLatestIsDataOf(production, restores());
+    }
+
+    @Test
     void takesTwoManagersOfOneClusterForNoFork() throws Exception {
         production.archive();
         var second = production.secondManager();

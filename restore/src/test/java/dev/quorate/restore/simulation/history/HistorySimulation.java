@@ -137,6 +137,9 @@ final class HistorySimulation {
             } catch (AssertionError | OperatorException violation) {
                 return Optional.of(
                         "seed %d: %s%n%s".formatted(seed, violation.getMessage(), world.trace()));
+            } catch (RuntimeException crash) {
+                throw new IllegalStateException(
+                        "seed %d:%n%s".formatted(seed, world.trace()), crash);
             }
         }
     }
