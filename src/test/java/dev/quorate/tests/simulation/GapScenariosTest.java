@@ -77,7 +77,11 @@ class GapScenariosTest {
                     .contains("quorate backup accept-loss -c prod");
 
             story.run("backup accept-loss").expect(0);
+            story.run("backup status").expect(0);
 
+            // Without an archiver, later compactions lose nothing that was promised.
+            writeAndCompact(story);
+            story.run("backup now");
             story.run("backup status").expect(0);
         });
     }

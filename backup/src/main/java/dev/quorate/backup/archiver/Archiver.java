@@ -509,7 +509,7 @@ public final class Archiver {
                 }
             }
             progress.connected(endpoint);
-            setup.ledger().watching(active.position().lineage(), endpoint);
+            setup.ledger().watching(active.position().lineage(), endpoint, setup.writer());
             reconnecting = true;
             audit = Optional.of(chain.audit());
             var ended = chain.consumer().follow(stream, lastEvents);

@@ -215,10 +215,11 @@ final class ChainAudit {
 
     /// Ends the chain, so that a snapshot opens the new lineage.
     private void endIfForked(HistoryEvidence evidence) {
-        if (!ContinuityRules.decide(evidence).continuity().opensLineage()) {
+        List<RecordedState> differing = evidence.differing();
+        // The differences of a minority may lead back to its parent instead of to a new lineage.
+        if (differing.isEmpty() && !ContinuityRules.decide(evidence).continuity().opensLineage()) {
             return;
         }
-        List<RecordedState> differing = evidence.differing();
         String how = "another manager has recorded a rollback";
         if (!differing.isEmpty()) {
             how = "the backup store has other data for revision " + differing.getFirst().revision();

@@ -115,6 +115,18 @@ public final class Lineages {
         return ancestry;
     }
 
+    /// Returns a lineage and those predecessors that it is known to continue.
+    public List<LineageId> past(LineageId lineage) {
+        var past = new ArrayList<LineageId>();
+        for (LineageId ancestor : ancestry(lineage)) {
+            past.add(ancestor);
+            if (forkedAs(ancestor, LineageManifest.Fork.Kind.UNCONFIRMED)) {
+                break;
+            }
+        }
+        return past;
+    }
+
     /// Returns whether only rollbacks and forks separate two lineages.
     public boolean related(LineageId one, LineageId other) {
         return ancestry(one).getLast().equals(ancestry(other).getLast());

@@ -48,9 +48,7 @@ public record BranchSelector(
             var having =
                     branches.all().stream()
                             .filter(branch ->
-                                    stored.lineages()
-                                            .ancestry(branch.lineage())
-                                            .contains(target.get()))
+                                    stored.lineages().past(branch.lineage()).contains(target.get()))
                             .toList();
             if (having.isEmpty()) {
                 return new Selection(branches.main(), Optional.empty());
@@ -103,17 +101,14 @@ public record BranchSelector(
                 Optional.of("Using branch %s of the backups, %s.".formatted(branch.id(), reason)));
     }
 
-    /// Names a branch that the operator may have expected: this manager's, or one with the newest
-    /// backups that may be the real cluster's.
+    /// Names a branch that the operator may have expected: this manager's, or the one with the
+    /// newest backups.
     private Optional<String> unusedBranch(Branches branches) {
         var newest = branches.all().stream().max(Comparator.comparing(Branch::until)).orElseThrow();
         for (var branch : branches.all()) {
             boolean own = ownLineage.equals(Optional.of(branch.lineage()));
-            boolean newer =
-                    branch.equals(newest)
-                            && (branch.standing() == Branch.Standing.MINORITY
-                                    || branch.unconfirmed());
-            if (branch.standing() != Branch.Standing.ELIGIBLE && (own || newer)) {
+
+            if (branch.standing() != Branch.Standing.ELIGIBLE && (own || branch.equals(newest))) {
                 return Optional.of(
                         "The %s branch is not used. It ends with %s. To restore it, add --branch %s."
                                 .formatted(

@@ -12,6 +12,7 @@ import dev.quorate.backup.format.PublishedDigest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.history.HistoryEvidence.Comparison;
 import dev.quorate.backup.history.HistoryEvidence.Place;
+import dev.quorate.backup.history.HistoryEvidence.Writer;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.repository.BackupRepository;
@@ -260,12 +261,13 @@ public final class EvidenceCollector {
             byLastWrites.put(RecordedState.of(end.segment()), compareLastEvents(end, file, report));
         }
 
+        Map<RecordedState, Writer> writers = writers(history);
         var comparisons = new ArrayList<Comparison>();
         places.forEach((state, place) ->
                 comparisons.add(
                         new Comparison(
                                 state,
-                                ownStates.contains(state),
+                                writers.getOrDefault(state, Writer.OTHER),
                                 place,
                                 byDigest.getOrDefault(state, Agreement.NOT_COMPARABLE),
                                 byWatch(state),
@@ -289,6 +291,19 @@ public final class EvidenceCollector {
             }
         }
         return places;
+    }
+
+    /// A crash may have kept this manager from recording its last uploads.
+    private Map<RecordedState, Writer> writers(StoredHistory history) throws IOException {
+        var writers = new HashMap<RecordedState, Writer>();
+        List<String> archivers = ledger.archivers();
+        for (Entry entry : history.log().segments()) {
+            if (archivers.contains(entry.segment().keyspace().writer().id())) {
+                writers.put(RecordedState.of(entry.segment()), Writer.UNKNOWN);
+            }
+        }
+        ownStates.forEach(state -> writers.put(state, Writer.THIS_MANAGER));
+        return writers;
     }
 
     private Agreement byWatch(RecordedState state) {

@@ -48,9 +48,18 @@ public record HistoryEvidence(
         CHAIN_END
     }
 
+    /// Says who has recorded a state.
+    public enum Writer {
+        /// This manager has seen the state in its own cluster.
+        THIS_MANAGER,
+        /// The segment has the ID of one of this manager's archivers. A clone of the running
+        /// machine has that ID too.
+        UNKNOWN,
+        OTHER
+    }
+
     /// The results of comparing the data with one recorded state, strongest first.
     ///
-    /// @param own whether this manager has seen the state in its own cluster
     /// @param byDigest by the keyspace digest, which a compaction makes incomparable
     /// @param byWatch equal if the archiver has followed the cluster through the state without a
     ///   break, and different if it has found other data there
@@ -58,17 +67,26 @@ public record HistoryEvidence(
     ///   [ArchiveEnd] and [SnapshotEnd]
     public record Comparison(
             RecordedState state,
-            boolean own,
+            Writer writer,
             Place place,
             Agreement byDigest,
             Agreement byWatch,
             Agreement byLastWrites) {
 
+        boolean own() {
+            return writer == Writer.THIS_MANAGER;
+        }
+
         /// Returns a comparison of keyspace digests alone.
         public static Comparison ofDigests(
-                RecordedState state, boolean own, Place place, Agreement result) {
+                RecordedState state, Writer writer, Place place, Agreement result) {
             return new Comparison(
-                    state, own, place, result, Agreement.NOT_COMPARABLE, Agreement.NOT_COMPARABLE);
+                    state,
+                    writer,
+                    place,
+                    result,
+                    Agreement.NOT_COMPARABLE,
+                    Agreement.NOT_COMPARABLE);
         }
     }
 
@@ -103,7 +121,9 @@ public record HistoryEvidence(
             LineageId lineage, Map<RecordedState, Agreement> results) {
         var comparisons = new ArrayList<Comparison>();
         results.forEach((state, result) ->
-                comparisons.add(Comparison.ofDigests(state, true, Place.NOT_STORED, result)));
+                comparisons.add(
+                        Comparison.ofDigests(
+                                state, Writer.THIS_MANAGER, Place.NOT_STORED, result)));
         return ofArchiver(lineage, Lineages.NONE, comparisons);
     }
 
@@ -113,7 +133,7 @@ public record HistoryEvidence(
         var archived =
                 RecordedState.ofArchive(
                         snapshot.lineage(), snapshot.revision(), PublishedDigest.NONE);
-        var comparison = Comparison.ofDigests(archived, true, Place.STORED, result);
+        var comparison = Comparison.ofDigests(archived, Writer.THIS_MANAGER, Place.STORED, result);
         return ofArchiver(snapshot.lineage(), Lineages.NONE, List.of(comparison));
     }
 
@@ -127,11 +147,13 @@ public record HistoryEvidence(
             Map<RecordedState, Agreement> results) {
         var position = RecordedState.ofArchive(lineage, received, PublishedDigest.NONE);
         var comparisons = new ArrayList<Comparison>();
-        comparisons.add(Comparison.ofDigests(position, true, Place.NOT_STORED, Agreement.EQUAL));
+        comparisons.add(
+                Comparison.ofDigests(
+                        position, Writer.THIS_MANAGER, Place.NOT_STORED, Agreement.EQUAL));
         // The chain has yet to reach the states that it cannot compare, or has passed them.
         results.forEach((state, result) -> {
             if (result != Agreement.NOT_COMPARABLE) {
-                comparisons.add(Comparison.ofDigests(state, false, Place.CHAIN_END, result));
+                comparisons.add(Comparison.ofDigests(state, Writer.OTHER, Place.CHAIN_END, result));
             }
         });
         return ofArchiver(lineage, lineages, comparisons);

@@ -58,6 +58,9 @@ public record HistoryLedger(StoredClusterState state, String store) {
     /// Enough for the snapshots that an archiver can still catch up with.
     private static final int SNAPSHOTS_MAX = 48;
 
+    /// Enough for a daemon that keeps crashing after its uploads.
+    private static final int ARCHIVERS_MAX = 16;
+
     /// Two threads of the archiver change its record.
     private static final Object WATCH_LOCK = new Object();
 
@@ -79,9 +82,15 @@ public record HistoryLedger(StoredClusterState state, String store) {
             boolean disputed,
             String incarnation) {}
 
+    /// @param archivers the IDs of the last processes that have archived, oldest first
     /// @param compared the ID of a snapshot
     record Watch(
-            int format, String store, String lineage, String member, Optional<String> compared) {}
+            int format,
+            String store,
+            String lineage,
+            String member,
+            List<String> archivers,
+            Optional<String> compared) {}
 
     /// Returns the ledger for a cluster's configured store.
     public static HistoryLedger of(Cluster cluster) throws IOException {
@@ -160,6 +169,10 @@ public record HistoryLedger(StoredClusterState state, String store) {
                         .filter(watch -> watch.store().equals(store))
                         .map(Watch::lineage);
         return Stream.concat(ofSnapshots, ofWatch.stream()).distinct().map(LineageId::new).toList();
+    }
+
+    List<String> archivers() throws IOException {
+        return watchFile().readIfValid().map(Watch::archivers).orElse(List.of());
     }
 
     /// Returns the address of the member that the archiver followed last.
@@ -441,10 +454,16 @@ public record HistoryLedger(StoredClusterState state, String store) {
     }
 
     /// Records the lineage and the member that the archiver follows.
-    public void watching(LineageId lineage, Endpoint member) throws IOException {
+    public void watching(LineageId lineage, Endpoint member, WriterId archiver) throws IOException {
         synchronized (WATCH_LOCK) {
+            var archivers = new ArrayList<>(archivers());
+            archivers.remove(archiver.id());
+            archivers.add(archiver.id());
+            if (archivers.size() > ARCHIVERS_MAX) {
+                archivers.removeFirst();
+            }
             Optional<String> compared = watchFile().readIfValid().flatMap(Watch::compared);
-            write(new Watch(FORMAT, store, lineage.text(), member.toString(), compared));
+            write(new Watch(FORMAT, store, lineage.text(), member.toString(), archivers, compared));
         }
     }
 
@@ -460,6 +479,7 @@ public record HistoryLedger(StoredClusterState state, String store) {
                                 last.store(),
                                 last.lineage(),
                                 last.member(),
+                                last.archivers(),
                                 Optional.of(snapshot.toString())));
             }
         }

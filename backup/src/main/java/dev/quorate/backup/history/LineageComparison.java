@@ -67,14 +67,15 @@ record LineageComparison(LineageId lineage, Map<Comparison, Agreement> results) 
                         .anyMatch(comparison -> comparison.state().revision() <= own);
     }
 
-    /// Returns whether another writer's snapshot with one of these results follows all that this
-    /// manager has seen, and all that the data is known to continue.
+    /// Returns whether another writer's state with this result follows all that this manager has
+    /// seen, and all that the data is known to continue.
     boolean followedByOtherWriter(Agreement result) {
         long known = Math.max(ownRevision(), lastMatch());
         return ownRevision() > 0
                 && with(result).stream()
-                        .map(Comparison::state)
-                        .anyMatch(state -> state.backup().isPresent() && state.revision() > known);
+                        .anyMatch(each ->
+                                each.writer() == HistoryEvidence.Writer.OTHER
+                                        && each.state().revision() > known);
     }
 
     /// Returns the last revision that the data shares with all writers of the lineage.

@@ -43,8 +43,8 @@ public record RecoveryWindow(
     /// they serve.
     private static final Duration FIRST_SNAPSHOT_WITHIN = Duration.ofHours(1);
 
-    private static final String NO_ARCHIVE_YET =
-            "the cluster was compacted between two snapshots, before any change was archived";
+    private static final String NOT_ARCHIVED =
+            "the cluster was compacted between two snapshots while no changes were archived";
 
     public RecoveryWindow {
         ranges = List.copyOf(ranges);
@@ -97,7 +97,7 @@ public record RecoveryWindow(
     /// Revisions that cannot be restored.
     ///
     /// @param reasons the recorded reasons; if empty, objects were lost or deleted without a record
-    /// @param intended whether retention removed these revisions, or the archive had not begun
+    /// @param intended whether retention removed these revisions, or no archiver was running
     public record MissingRange(
             @JsonUnwrapped RevisionRange revisions, List<String> reasons, boolean intended) {
 
@@ -184,9 +184,10 @@ public record RecoveryWindow(
                                 joined.get(i - 1).last() + 1,
                                 next.first() - 1,
                                 log.gaps())) {
-                    if (hole.reasons().isEmpty() && !archiveBeganBefore(next, bases, log)) {
+                    if (hole.reasons().isEmpty()
+                            && !wasArchiving(joined.get(i - 1), next, bases, log)) {
                         missing.add(
-                                new MissingRange(hole.revisions(), List.of(NO_ARCHIVE_YET), true));
+                                new MissingRange(hole.revisions(), List.of(NOT_ARCHIVED), true));
                     } else {
                         missing.add(hole);
                     }
@@ -206,17 +207,20 @@ public record RecoveryWindow(
 
     /// Without an archive, the revisions between two snapshots were never stored, so nothing is
     /// lost.
-    private static boolean archiveBeganBefore(Range range, List<Backup> bases, LogCatalog log) {
+    private static boolean wasArchiving(
+            Range before, Range range, List<Backup> bases, LogCatalog log) {
         long firstBase = range.bases().getFirst();
         if (log.unread().any()
                 || log.segments(range.lineage()).stream()
-                        .anyMatch(entry -> entry.first() <= firstBase)) {
+                        .anyMatch(entry ->
+                                entry.last() >= before.first() && entry.first() <= firstBase)) {
             return true;
         }
         return bases.stream()
                 .map(Backup::manifest)
                 .filter(base ->
                         base.lineage().equals(range.lineage()) && base.revision() <= firstBase)
+                .filter(base -> base.revision() >= before.first())
                 .anyMatch(base -> base.source().archivedRevision().isPresent());
     }
 

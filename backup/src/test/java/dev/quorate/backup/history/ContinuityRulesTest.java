@@ -29,6 +29,7 @@ import dev.quorate.backup.history.Continuity.Unconfirmed;
 import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
 import dev.quorate.backup.history.HistoryEvidence.Comparison;
 import dev.quorate.backup.history.HistoryEvidence.Place;
+import dev.quorate.backup.history.HistoryEvidence.Writer;
 import dev.quorate.certs.SigningKey;
 
 import org.junit.jupiter.api.Test;
@@ -79,11 +80,23 @@ class ContinuityRulesTest {
 
         Given own(long revision, Agreement result) {
             return with(
-                    Comparison.ofDigests(snapshot(lineage, revision), true, Place.STORED, result));
+                    Comparison.ofDigests(
+                            snapshot(lineage, revision),
+                            Writer.THIS_MANAGER,
+                            Place.STORED,
+                            result));
         }
 
         Given other(LineageId in, long revision, Agreement result) {
-            return with(Comparison.ofDigests(snapshot(in, revision), false, Place.STORED, result));
+            return with(
+                    Comparison.ofDigests(
+                            snapshot(in, revision), Writer.OTHER, Place.STORED, result));
+        }
+
+        Given segment(long compactedRevision, Writer writer) {
+            return with(
+                    Comparison.ofDigests(
+                            archived(compactedRevision), writer, Place.CHAIN_END, NOT_COMPARABLE));
         }
 
         /// Adds the end of this manager's archive.
@@ -91,7 +104,7 @@ class ContinuityRulesTest {
             return with(
                     new Comparison(
                             archived(revision),
-                            true,
+                            Writer.THIS_MANAGER,
                             Place.CHAIN_END,
                             byDigest,
                             NOT_COMPARABLE,
@@ -103,7 +116,7 @@ class ContinuityRulesTest {
             return with(
                     new Comparison(
                             archived(revision),
-                            true,
+                            Writer.THIS_MANAGER,
                             Place.NOT_STORED,
                             NOT_COMPARABLE,
                             EQUAL,
@@ -291,6 +304,14 @@ class ContinuityRulesTest {
                         "the same with a confirmed own past",
                         given().archive(20, NOT_COMPARABLE, EQUAL).other(FIRST, 25, NOT_COMPARABLE),
                         APART),
+                argumentSet(
+                        "a compacted segment of another writer",
+                        given().own(20, NOT_COMPARABLE).segment(25, Writer.OTHER),
+                        APART),
+                argumentSet(
+                        "an own segment that a crash has left unrecorded",
+                        given().own(20, NOT_COMPARABLE).segment(25, Writer.UNKNOWN),
+                        new Unconfirmed(FIRST, false)),
                 argumentSet(
                         "a clone and a compacted own past",
                         given().own(20, NOT_COMPARABLE).other(FIRST, 45, DIFFERENT),

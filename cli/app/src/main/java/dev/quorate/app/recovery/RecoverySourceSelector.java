@@ -342,7 +342,7 @@ record RecoverySourceSelector(
                         .filter(range -> own.equals(Optional.of(range.lineage())))
                         .filter(range -> range.last() < restoredFrom)
                         .findFirst();
-        // The window leaves out a suspect backup, and a restore often follows a mass deletion.
+        // The window includes a backup after a mass deletion, but no other suspect one.
         var saved =
                 catalog.backups().stream()
                         .filter(backup ->

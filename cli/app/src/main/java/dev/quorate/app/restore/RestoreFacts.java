@@ -313,7 +313,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                     ? new Resolution.Unreachable(
                             missed.failure(),
                             missed.code(),
-                            missed.problem() + otherStore(),
+                            missed.problem() + otherBranch() + otherStore(),
                             catalog,
                             missed.before(),
                             missed.after())
@@ -323,6 +323,18 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                     ? failed.withProblem(failed.problem() + otherStore())
                     : failed;
         }
+    }
+
+    /// Returns a clause for a branch that has no past, or an empty string.
+    private String otherBranch() {
+        boolean withoutPast =
+                branch.history().lineages().manifests().stream()
+                        .anyMatch(
+                                lineage -> lineage.forkedAs(LineageManifest.Fork.Kind.UNCONFIRMED));
+        return withoutPast
+                ? "; another branch may have it: backup status lists the branches, and --branch"
+                        + " selects one"
+                : "";
     }
 
     /// Returns a clause that names the store that the cluster used before, or an empty string.

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.HistoryFindings.BranchSummary;
+import dev.quorate.backup.history.LiveContent;
+import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.restore.simulation.history.Node.Writer;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -74,6 +79,44 @@ class NewPodScenariosTest {
 
         assertThat(world.hasSeveralWriters()).isFalse();
         invariants.check(production);
+    }
+
+    @Test
+    void daemonDoesNotTakeTheCompactedChangesOfACloneForItsOwn() throws Exception {
+        production.write(2);
+        production.protect();
+        production.stopDaemon();
+        Node clone = production.copy(0);
+        clone.write(4);
+        clone.protect();
+        world.stop(clone);
+        production.write(9);
+        production.compact();
+
+        production.protect();
+
+        assertThat(production.findings().branches()).hasSize(2);
+        invariants.check(production);
+    }
+
+    @Test
+    void keepsTheAbandonedPastRestorableByItsLineage() throws Exception {
+        LineageId past = production.lineage().orElseThrow();
+        Node second = production.secondManager();
+        second.write(3);
+        second.backUp();
+        production.write(30);
+        production.compact();
+        world.choose(production.backUp().lineage());
+        var stored = world.stored(world.primary);
+        var search =
+                new UnrecordedForks(world.repository().log(stored.trusted()), () -> world.scratch);
+        var selector =
+                new BranchSelector(stored, search, LiveContent.UNAVAILABLE, Optional.empty());
+
+        var selected = selector.select(Optional.empty(), Optional.of(past));
+
+        assertThat(selected.history().window().find(past, 5)).isPresent();
     }
 
     @ParameterizedTest

@@ -39,8 +39,6 @@ final class Node {
     Writer writer = Writer.DAEMON;
     private boolean stateIsNew;
     private boolean rolledBack;
-    private long seenRevision;
-    private long snapshotRevision;
     private Path stateDirectory;
     private Cluster cluster;
     private Optional<ModelDaemon> daemon = Optional.empty();
@@ -79,7 +77,6 @@ final class Node {
         clone.past.add(past);
         clone.writer = writer;
         clone.stateIsNew = stateIsNew;
-        clone.seenRevision = seenRevision;
         clone.rolledBack = rolledBack || revisionsBehind > 0;
         return clone;
     }
@@ -143,30 +140,12 @@ final class Node {
     /// - A new state finds a store without a fork. The newest objects are then the cluster's own,
     ///   from before a compaction or a rollback, or those of a clone that nobody has noticed.
     /// - The cluster was rolled back. The objects that it contradicts may all be its own.
-    /// - A clone has only archived changes, and a compaction hides them. The state may have missed
-    ///   its own last uploads in the same way, after a crash.
     private void acceptWhatItCannotKnow() throws IOException {
         if (rolledBack || (stateIsNew && world.branches().undecided().isEmpty())) {
             world.writers.forEach(other -> past.add(other.past));
         }
-        for (Node other : world.writers) {
-            if (cannotCompareArchiveOf(other)) {
-                past.add(other.past);
-            }
-        }
         rolledBack = false;
         stateIsNew = false;
-        seenRevision = revision();
-    }
-
-    private boolean cannotCompareArchiveOf(Node other) throws IOException {
-        return daemon.isEmpty()
-                && other.writer == Writer.DAEMON
-                && other.snapshotRevision <= seenRevision
-                && seenRevision < other.seenRevision
-                && other.seenRevision <= etcd.serving().compactRevision()
-                && lineage().isPresent()
-                && lineage().equals(other.lineage());
     }
 
     /// Starts the daemon if necessary, and lets it upload all changes.
@@ -226,7 +205,6 @@ final class Node {
                     new SnapshotBackup(
                             cluster, world.repository(), "test", world, TransferListener.none());
             var manifest = options.apply(backup).run(lock, cluster.backupStore()).manifest();
-            snapshotRevision = manifest.revision();
             world.log(
                     "  %s stored revision %d in %s (%s) %s"
                             .formatted(
