@@ -464,6 +464,13 @@ public final class SnapshotBackup {
                             listedAt,
                             clock);
         }
+        if (lineages.abandoned(manifest.lineage())) {
+            attempt.warnings()
+                    .add(
+                            "an operator has chosen another branch of the backups, so a restore"
+                                    + " uses this backup only with --branch "
+                                    + manifest.lineage());
+        }
         stored.mismatch()
                 .ifPresent(gap -> attempt.warnings().add(HistoryFindings.Mismatch.of(gap).text()));
 

@@ -250,6 +250,15 @@ public final class Branches {
                 .toList();
     }
 
+    /// Returns the abandoned branches that a cluster in this lineage may continue.
+    List<Branch> abandonedWith(LineageId lineage) {
+        return all().stream()
+                .filter(branch -> branch.standing() == Standing.ABANDONED)
+                .filter(branch -> branch.lineage().clusterId().equals(lineage.clusterId()))
+                .filter(branch -> lineages.related(branch.lineage(), lineage))
+                .toList();
+    }
+
     private static boolean eligible(Branch branch) {
         return branch.standing() == Standing.ELIGIBLE;
     }

@@ -227,9 +227,20 @@ public final class ContinuityRules {
                 || home.followedByOtherWriter(Agreement.DIFFERENT)) {
             return true;
         }
+        if (!home.confirmed() && confirmsAbandonedBranch(home)) {
+            return true;
+        }
         // This manager is the only writer of the lineage that it has opened for the same doubt.
         boolean apart = home.ownRevision() > 0 && lineages.unconfirmed(home.lineage());
         return duringFork() && !apart;
+    }
+
+    /// A clone may return with a new state after the operator has chosen the real cluster's branch.
+    private boolean confirmsAbandonedBranch(LineageComparison home) {
+        List<RecordedState> ends = evidence.abandoned().stream().map(Branch::end).toList();
+        return evidence.comparisons().stream()
+                .filter(each -> ends.contains(each.state()) && result(each) == Agreement.EQUAL)
+                .anyMatch(each -> each.state().revision() > home.lastMatch());
     }
 
     private static Continuity staying(LineageComparison home) {

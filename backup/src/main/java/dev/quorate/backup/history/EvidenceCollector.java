@@ -42,6 +42,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Collects the [HistoryEvidence] for one snapshot. It decides nothing and writes nothing.
 ///
@@ -213,13 +214,23 @@ public final class EvidenceCollector {
             SnapshotFile file, SnapshotReport report, Instant takenAt, List<Suspicion> fromMembers)
             throws IOException {
         List<Branch> undecided = List.of();
+        List<Branch> abandoned = List.of();
         List<Comparison> comparisons = List.of();
         if (stored.isPresent()) {
-            undecided =
+            Branches branches =
                     Branches.of(stored.get())
-                            .withUnrecorded(new UnrecordedForks(log, this::scratch))
-                            .undecidedWith(situation.lineage());
-            comparisons = compare(stored.get(), undecided, file, report);
+                            .withUnrecorded(new UnrecordedForks(log, this::scratch));
+            undecided = branches.undecidedWith(situation.lineage());
+            // Only a new state can mistake the chosen branch for its own.
+            if (ledger.snapshots(situation.lineage()).isEmpty()) {
+                abandoned = branches.abandonedWith(situation.lineage());
+            }
+            comparisons =
+                    compare(
+                            stored.get(),
+                            Stream.concat(undecided.stream(), abandoned.stream()).toList(),
+                            file,
+                            report);
         }
         var stats = new DataLossHeuristics.SnapshotStats(takenAt, report.revision(), report.keys());
         var sizes = new HistoryEvidence.Sizes(stats, earlier(), archived, key.verifyingKey());
@@ -227,6 +238,7 @@ public final class EvidenceCollector {
                 situation.lineage(),
                 lineages,
                 undecided,
+                abandoned,
                 comparisons,
                 situation.minority(),
                 situation.followsRollback(),
@@ -235,9 +247,9 @@ public final class EvidenceCollector {
     }
 
     private List<Comparison> compare(
-            StoredHistory history, List<Branch> undecided, SnapshotFile file, SnapshotReport report)
+            StoredHistory history, List<Branch> branches, SnapshotFile file, SnapshotReport report)
             throws IOException {
-        Map<RecordedState, Place> places = places(history, undecided);
+        Map<RecordedState, Place> places = places(history, branches);
         places.keySet()
                 .removeIf(state -> history.refuted(state) && state.revision() <= report.revision());
         Map<RecordedState, Agreement> byDigest =
@@ -257,7 +269,7 @@ public final class EvidenceCollector {
                 }
             }
         }
-        for (Entry end : endsToDownload(history, undecided, byDigest, report.revision())) {
+        for (Entry end : endsToDownload(history, branches, byDigest, report.revision())) {
             byLastWrites.put(RecordedState.of(end.segment()), compareLastEvents(end, file, report));
         }
 
@@ -276,14 +288,14 @@ public final class EvidenceCollector {
     }
 
     /// Returns the states to compare, and where the store has each.
-    private Map<RecordedState, Place> places(StoredHistory history, List<Branch> undecided) {
+    private Map<RecordedState, Place> places(StoredHistory history, List<Branch> branches) {
         Set<LineageId> candidates = candidates();
         var places = new LinkedHashMap<RecordedState, Place>();
         situation.findings().contradicted().forEach(state -> places.put(state, Place.NOT_STORED));
         ownStates.stream()
                 .filter(state -> candidates.contains(state.lineage()))
                 .forEach(state -> places.put(state, Place.NOT_STORED));
-        undecided.forEach(branch -> places.put(branch.end(), Place.STORED));
+        branches.forEach(branch -> places.put(branch.end(), Place.STORED));
         for (LineageId lineage : candidates) {
             history.states(lineage).forEach(state -> places.put(state, Place.STORED));
             for (Entry end : history.log().ends(lineage)) {
@@ -318,11 +330,11 @@ public final class EvidenceCollector {
     /// newest ends whose digests are not comparable.
     private Set<Entry> endsToDownload(
             StoredHistory history,
-            List<Branch> undecided,
+            List<Branch> branches,
             Map<RecordedState, Agreement> byDigest,
             long revision) {
         LineageId own = situation.lineage();
-        var newest = new HashSet<>(undecided.stream().map(Branch::end).toList());
+        var newest = new HashSet<>(branches.stream().map(Branch::end).toList());
         history.log().ends(own).stream()
                 .max(Comparator.comparingLong(Entry::last))
                 .ifPresent(end -> newest.add(RecordedState.of(end.segment())));

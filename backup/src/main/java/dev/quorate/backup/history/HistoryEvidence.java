@@ -19,6 +19,7 @@ import java.util.Optional;
 ///
 /// @param lineage the lineage that this manager has written to so far
 /// @param undecided the branches of an undecided fork of that lineage
+/// @param abandoned the branches of that lineage's forks that an operator has not chosen
 /// @param minority whether at most half of the known members serve the data
 /// @param followsRollback whether a rollback opens a lineage instead of making a snapshot suspect
 /// @param fromMembers what the members' HashKV and alarms say against the data
@@ -27,6 +28,7 @@ public record HistoryEvidence(
         LineageId lineage,
         Lineages lineages,
         List<Branch> undecided,
+        List<Branch> abandoned,
         List<Comparison> comparisons,
         boolean minority,
         boolean followsRollback,
@@ -35,6 +37,7 @@ public record HistoryEvidence(
 
     public HistoryEvidence {
         undecided = List.copyOf(undecided);
+        abandoned = List.copyOf(abandoned);
         comparisons = List.copyOf(comparisons);
         fromMembers = List.copyOf(fromMembers);
     }
@@ -164,6 +167,7 @@ public record HistoryEvidence(
         return new HistoryEvidence(
                 lineage,
                 lineages,
+                List.of(),
                 List.of(),
                 comparisons,
                 false,

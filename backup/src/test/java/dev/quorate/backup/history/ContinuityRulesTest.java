@@ -67,6 +67,7 @@ class ContinuityRulesTest {
                                         Optional.empty(),
                                         NOW)));
         private final List<Branch> undecided = new ArrayList<>();
+        private final List<Branch> abandoned = new ArrayList<>();
         private final List<Suspicion> fromMembers = new ArrayList<>();
         private LineageId lineage = FIRST;
         private boolean minority;
@@ -137,6 +138,11 @@ class ContinuityRulesTest {
             return next(Optional.of(fork));
         }
 
+        Given abandonedFirst(long end) {
+            abandoned.add(branch(FIRST, end));
+            return next(Optional.of(DIVERGED)).writingToNext();
+        }
+
         Given writingToNext() {
             lineage = NEXT;
             return this;
@@ -182,6 +188,7 @@ class ContinuityRulesTest {
                             lineage,
                             Lineages.of(manifests, List.of()),
                             undecided,
+                            abandoned,
                             comparisons,
                             minority,
                             followsRollback,
@@ -288,6 +295,19 @@ class ContinuityRulesTest {
 
     static Stream<Arguments> severalWriters() {
         return Stream.of(
+                argumentSet(
+                        "a new pod of an abandoned clone",
+                        given().abandonedFirst(25)
+                                .other(FIRST, 25, EQUAL)
+                                .other(FIRST, 30, NOT_COMPARABLE)
+                                .other(NEXT, 40, NOT_COMPARABLE),
+                        new Unconfirmed(NEXT, true)),
+                argumentSet(
+                        "a new pod after a choice",
+                        given().abandonedFirst(25)
+                                .other(FIRST, 25, NOT_COMPARABLE)
+                                .other(NEXT, 40, NOT_COMPARABLE),
+                        new Unconfirmed(NEXT, false)),
                 argumentSet(
                         "a second manager",
                         given().own(20, EQUAL).other(FIRST, 25, EQUAL),

@@ -38,6 +38,11 @@ public final class BackupChooseBranchCommand extends RepositoryCommand {
             var choice = service.planChoice(branch, caller());
             terminal.note("Use      " + describe(choice.chosen()));
             choice.abandoned().forEach(other -> terminal.note("Abandon  " + describe(other)));
+            if (choice.chosen().unconfirmed()) {
+                terminal.warning(
+                        "this branch has no past, so restoring an earlier point will need"
+                                + " --branch");
+            }
             if (!confirm.dryRun) {
                 terminal.confirm(confirm, "Use this branch for restores and retention");
                 service.choose(choice);
@@ -53,7 +58,7 @@ public final class BackupChooseBranchCommand extends RepositoryCommand {
             var text =
                     confirm.dryRun
                             ? "Nothing was changed."
-                            : "Branch %s is chosen. Stop any daemon that still writes to another branch."
+                            : "Branch %s is chosen. Stop every other writer, and take away its access to the store."
                                     .formatted(branch);
             terminal.print(result, output.format, _ -> terminal.data(text));
             return ExitCode.DONE;

@@ -288,7 +288,7 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     }
 
     private static String window(BackupStatus recovery) {
-        if (recovery.window().latest().isEmpty()) {
+        if (recovery.window().latest().isEmpty() || snapshotIsAfterWindow(recovery)) {
             return recovery.newest()
                     .map(backup -> "snapshot at revision " + backup.revision())
                     .orElse("no known restore point");
@@ -306,6 +306,14 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
                                 .map(end -> ", and earlier points until " + Text.time(end))
                                 .orElse(""),
                         gaps == 0 ? "" : ", " + Text.count(gaps, "gap") + " in the archive");
+    }
+
+    /// The window is that of the last listing. Without an archive, nothing links a later snapshot
+    /// to it.
+    private static boolean snapshotIsAfterWindow(BackupStatus recovery) {
+        long last = recovery.window().latest().orElseThrow().last();
+        return recovery.archiver().isEmpty()
+                && recovery.newest().filter(backup -> backup.revision() > last).isPresent();
     }
 
     private static String except(List<Interruption> interruptions) {

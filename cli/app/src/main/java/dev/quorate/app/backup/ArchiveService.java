@@ -88,13 +88,15 @@ public record ArchiveService(InstantSource clock, BackupScope scope) {
                 scope.isConfiguredStore()
                         ? archiver.filter(Archiver::following)
                         : Optional.<Archiver>empty();
-        // After a restore, the newest segment is of the replaced history until something changes.
+        // After a restore or a gap, the newest segment is of an earlier chain until something
+        // changes.
         var newest =
                 log.newest()
                         .filter(entry ->
                                 following.stream()
-                                        .allMatch(
-                                                at -> at.lineage().equals(entry.lineage().text())));
+                                        .allMatch(at ->
+                                                at.lineage().equals(entry.lineage().text())
+                                                        && at.archivedRevision() <= entry.last()));
         // There is no segment until something changes after the archiver's base snapshot.
         var archived =
                 newest.map(LogCatalog.Entry::last)

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /// Tests a pod that starts without a state, after a compaction has removed every revision that the
@@ -97,6 +98,31 @@ class NewPodScenariosTest {
 
         assertThat(production.findings().branches()).hasSize(2);
         invariants.check(production);
+    }
+
+    @Test
+    void abandonedCloneWhoseLastWriteHasSurvivedStaysOutOfTheChosenBranch() throws Exception {
+        production.protect();
+        Node clone = production.copy(0);
+        for (int round = 0; round < 2; round++) {
+            for (Node node : List.of(production, clone)) {
+                node.write(3);
+                node.protect();
+            }
+        }
+        world.choose(production.lineage().orElseThrow());
+        production.stopDaemon();
+        // The last archived revision puts a value.
+        clone.writeWithLie();
+        clone.etcd.lies.clear();
+        clone.archive();
+        clone.loseState();
+        clone.write(1);
+        clone.compact();
+
+        clone.protect();
+
+        assertThat(clone.lineage()).isNotEqualTo(production.lineage());
     }
 
     @Test

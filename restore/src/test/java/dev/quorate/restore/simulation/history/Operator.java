@@ -26,7 +26,7 @@ record Operator(HistoryWorld world) {
         world.log("  the operator chooses " + branch);
         world.choose(new LineageId(branch));
 
-        // The command says "Stop any daemon that still writes to another branch". A clone that
+        // The command says "Stop every other writer". A clone that
         // continues without its state could not be told from the chosen cluster.
         world.stopAllExcept(real);
     }
