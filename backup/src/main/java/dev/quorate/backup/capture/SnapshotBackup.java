@@ -143,7 +143,7 @@ public final class SnapshotBackup {
         return this;
     }
 
-    /// What the steps of one backup share.
+    /// The values that the steps of one backup share.
     ///
     /// @param candidates the members to take the snapshot from, best first
     /// @param warnings collects the problems that do not prevent the backup

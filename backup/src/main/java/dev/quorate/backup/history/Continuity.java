@@ -5,7 +5,7 @@ import dev.quorate.backup.format.LineageId;
 
 import java.util.List;
 
-/// How the data of a cluster relates to its backups. [ContinuityRules] decides it, and
+/// Says how the data of a cluster relates to its backups. [ContinuityRules] decides it, and
 /// [HistoryLedger] records it.
 public sealed interface Continuity {
     /// Returns the lineage that the data stays in, or that a new lineage leaves.

@@ -64,7 +64,7 @@ public final class EvidenceCollector {
     /// What this manager has seen of its cluster. The store may lack it.
     private final Set<RecordedState> ownStates = new LinkedHashSet<>();
 
-    /// What is known about a snapshot before it is requested.
+    /// The facts that are known about a snapshot before it is requested.
     ///
     /// @param lineage see [HistoryLedger#lineage]
     /// @param minority see [HistoryEvidence]

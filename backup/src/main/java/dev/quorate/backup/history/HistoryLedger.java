@@ -44,9 +44,9 @@ import java.util.stream.Stream;
 ///
 /// | File | Writer | Contents |
 /// |---|---|---|
-/// | `history.json` | Holds the backup lock | This manager's snapshots, and its current lineage |
+/// | `history.json` | The holder of the backup lock | This manager's snapshots, and its current lineage |
 /// | `history-watch.json` | The archiver | What it follows, and the last snapshot that it has compared |
-/// | `history-findings.json` | Whoever lists the store | The forks and mismatches there |
+/// | `history-findings.json` | Any process that lists the store | The forks and mismatches there |
 ///
 /// Only the state can tell this manager's objects from those of a clone, which signs with the same
 /// key.
@@ -249,7 +249,7 @@ public record HistoryLedger(StoredClusterState state, String store) {
     /// @param incarnation from the cluster record
     public record NewSnapshot(BackupId id, PublishedDigest digest, String incarnation) {}
 
-    /// Where a snapshot belongs.
+    /// The lineage that a snapshot belongs to.
     ///
     /// @param mismatch the archived revisions that it has contradicted
     public record Placed(LineageId lineage, Optional<Gap> mismatch) {}

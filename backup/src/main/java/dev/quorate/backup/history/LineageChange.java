@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// What it means for the operator that a backup is in another lineage than the one before it.
+/// Describes the step to another lineage between two backups, for status and for the operator.
 ///
 /// @param next the record that replaces the previous lineage's
 /// @param message empty after a restore by Quorate
