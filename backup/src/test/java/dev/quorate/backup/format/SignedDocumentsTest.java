@@ -86,8 +86,8 @@ class SignedDocumentsTest {
         GAP(
                 Gap.class,
                 """
-                {"first":5,"format":1,"last":8,"lineage":"cdf818194e3a8c32-00ff","reason":"compacted",
-                "recordedAt":"2026-01-02T12:00:00Z"}
+                {"acceptedAt":"2026-01-03T12:00:00Z","first":5,"format":1,"kind":"LOST","last":8,
+                "lineage":"cdf818194e3a8c32-00ff","reason":"compacted","recordedAt":"2026-01-02T12:00:00Z"}
                 """),
         STRUCTURE(
                 VerificationRecord.class,
@@ -193,7 +193,7 @@ class SignedDocumentsTest {
             for (var other : others) {
                 rejects(golden, before + "\"" + name + "\":" + other + after, "");
             }
-            if (!List.of("problem", "client", "peer").contains(name)) {
+            if (!List.of("problem", "client", "peer", "acceptedAt").contains(name)) {
                 rejects(golden, before + "\"" + name + "\":null" + after, "");
                 rejects(golden, before + "\"other\":" + value + after, "");
             }

@@ -15,6 +15,7 @@ import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RepositoryLayout;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.copy.RepositoryCopy;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.SignedJson;
@@ -157,6 +158,8 @@ final class CompleteRepository {
                 new ArchiveMatch(
                         LINEAGE, backup.revision(), "0a0b0c0d", backup.keyspace().digest());
         put("match", LAYOUT.match(match), match);
+        var acceptance = Suspicion.Acceptance.of(backup, "jane", NOON);
+        put("acceptance", LAYOUT.acceptance(acceptance), acceptance);
         put("drill", LAYOUT.drill(drill(backup)), drill(backup));
         read(repository);
         repository.index().publish(key);

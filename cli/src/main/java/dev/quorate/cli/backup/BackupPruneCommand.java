@@ -177,7 +177,8 @@ public final class BackupPruneCommand extends RepositoryCommand {
         }
         for (var lost : plan.lost()) {
             terminal.warning(
-                    "%s would be lost from the spec's recovery window".formatted(lost.text()));
+                    "%s would be lost from the spec's recovery window"
+                            .formatted(lost.textWithLineage()));
         }
     }
 

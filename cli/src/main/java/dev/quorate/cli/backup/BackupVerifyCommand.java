@@ -167,12 +167,13 @@ public final class BackupVerifyCommand extends RepositoryCommand {
             terminal.note("%s: %s".formatted(problem.object(), Text.printable(problem.problem())));
             MissingRange.revisionsOf(problem.affected())
                     .forEach(lost ->
-                            terminal.note("  %s cannot be restored".formatted(lost.text())));
+                            terminal.note(
+                                    "  %s cannot be restored".formatted(lost.textWithLineage())));
         }
         for (var pending : result.pendingRevisions()) {
             terminal.warning(
                     "%s cannot be restored until the base snapshot is uploaded"
-                            .formatted(pending.text()));
+                            .formatted(pending.textWithLineage()));
             suggest(Subcommand.BACKUP_STATUS.on(cluster));
         }
         if (report.ok()) {
