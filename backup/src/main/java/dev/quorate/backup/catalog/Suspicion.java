@@ -1,7 +1,5 @@
 package dev.quorate.backup.catalog;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
-
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.Versioned;
@@ -22,9 +20,7 @@ public record Suspicion(Cause cause, String message) {
         /// etcd has raised a CORRUPT alarm.
         CORRUPT_ALARM,
         /// A member's HashKV does not match the snapshot.
-        MEMBER_MISMATCH,
-        /// The manifest has only a message.
-        UNKNOWN
+        MEMBER_MISMATCH
     }
 
     /// Records that an operator has accepted the key count of one backup. It is stored as
@@ -43,11 +39,6 @@ public record Suspicion(Cause cause, String message) {
             return new Acceptance(
                     backup.id(), backup.lineage(), backup.stored(), backup.keys(), user, at);
         }
-    }
-
-    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-    static Suspicion withoutCause(String message) {
-        return new Suspicion(Cause.UNKNOWN, message);
     }
 
     /// Returns whether the snapshot neither confirms nor refutes the other backups.

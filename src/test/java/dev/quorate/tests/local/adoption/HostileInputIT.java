@@ -95,7 +95,11 @@ class HostileInputIT {
             manifest.put("revision", 100 + i);
             manifest.put(
                     "id", manifest.path("id").asString().replaceFirst("-\\d+", "-" + (100 + i)));
-            var padding = manifest.putArray("suspicions");
+            var padding =
+                    manifest.putObject("encryption")
+                            .put("format", "age")
+                            .put("keyCheck", "YWdl")
+                            .putArray("recipients");
             // Many short strings take the most memory, and a few long ones pass a limit on tokens.
             for (int n = 0; n < (i % 2 == 0 ? 250_000 : 1000); n++) {
                 padding.add("x".repeat(i % 2 == 0 ? 1 : 1000));

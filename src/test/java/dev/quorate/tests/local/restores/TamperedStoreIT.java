@@ -268,7 +268,7 @@ class TamperedStoreIT {
     void refusesModifiedManifest() throws Exception {
         var manifest = snapshot(newer).resolve("manifest.json");
         var fields = read(manifest);
-        fields.put("suspicions", List.of("none"));
+        fields.put("suspicions", List.of(Map.of("cause", "KEY_COUNT", "message", "none")));
         replace(manifest, JSON.writeValueAsBytes(fields));
 
         restore(bench.manager, "--to-snapshot", newer)
@@ -373,6 +373,8 @@ class TamperedStoreIT {
                                 1,
                                 "last",
                                 last - 1,
+                                "kind",
+                                "RETENTION",
                                 "reason",
                                 "removed by the retention policy",
                                 "recordedAt",
