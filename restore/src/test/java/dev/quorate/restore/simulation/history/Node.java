@@ -138,7 +138,7 @@ final class Node {
     /// tell them from that past:
     ///
     /// - A new state finds a store without a fork. The newest objects are then the cluster's own,
-    ///   from before a compaction or a rollback, or those of a clone that nobody has noticed.
+    ///   from before a compaction or a rollback, or those of an unnoticed clone.
     /// - The cluster was rolled back. The objects that it contradicts may all be its own.
     private void acceptWhatItCannotKnow() throws IOException {
         if (rolledBack || (stateIsNew && world.branches().undecided().isEmpty())) {
