@@ -36,6 +36,7 @@ class StoredFormatsTest {
                     "app.backup.ControlPlaneBackup$LastCheck",
                     "app.access.Credentials$Credential",
                     "app.access.DashboardAddress",
+                    "app.kit.KitRecord",
                     "app.notify.Alerting$Loaded",
                     "app.notify.Outbox$OutboxFile",
                     "app.notify.RpoGrace",

@@ -5,6 +5,7 @@ import com.exceptionfactory.jagged.RecipientStanzaReader;
 import com.exceptionfactory.jagged.UnsupportedRecipientStanzaException;
 import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFactory;
 import com.exceptionfactory.jagged.x25519.X25519KeyFactory;
+import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
 import com.google.common.hash.Hashing;
 
@@ -34,7 +35,7 @@ public final class AgeIdentities {
 
     private static final Remedy IDENTITY_REMEDY =
             Remedy.repeat().with("--identity", "FILE").comment("a key file from age-keygen");
-    private static final int FILE_BYTES_MAX = 1 << 20;
+    public static final int FILE_BYTES_MAX = 1 << 20;
 
     private final List<RecipientStanzaReader> keys;
     private final List<String> texts;
@@ -63,6 +64,33 @@ public final class AgeIdentities {
             var identities = readFile(file);
             keys.addAll(identities.keys);
             texts.addAll(identities.texts);
+        }
+        return new AgeIdentities(keys, texts);
+    }
+
+    /// Returns a new identity, as the line that age-keygen writes.
+    public static String generate() {
+        try {
+            return new String(
+                    new X25519KeyPairGenerator().generateKeyPair().getPrivate().getEncoded(),
+                    StandardCharsets.US_ASCII);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK does not support age encryption", e);
+        }
+    }
+
+    /// Parses the lines of identities.
+    ///
+    /// @throws IllegalArgumentException if one is invalid; the message does not repeat it
+    public static AgeIdentities of(List<String> texts) {
+        var keys = new ArrayList<RecipientStanzaReader>();
+        for (String text : texts) {
+            try {
+                keys.add(X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(text));
+            } catch (GeneralSecurityException | IllegalArgumentException _) {
+                throw new IllegalArgumentException(
+                        "a line is neither a comment nor an age X25519 identity");
+            }
         }
         return new AgeIdentities(keys, texts);
     }

@@ -78,7 +78,7 @@ public final class EscrowArchive {
     static EscrowArchive of(StoredClusterState state) throws IOException {
         var archive = new EscrowArchive();
         archive.add(StoredClusterState.MANAGER, state.manager());
-        for (String name : List.of(RECORD, ClaimState.FILE)) {
+        for (String name : List.of(RECORD, ClaimState.FILE, StoredClusterState.RECOVERY_KIT)) {
             state.store().read(state.key(name)).ifPresent(content -> archive.add(name, content));
         }
         for (var tree : TREES) {
@@ -234,6 +234,14 @@ public final class EscrowArchive {
                         state.key(ClaimState.FILE),
                         JsonRecord.json(claim()),
                         StateStore.Durability.SYNC);
+        String kit = text(StoredClusterState.RECOVERY_KIT);
+        if (!kit.isEmpty()) {
+            state.store()
+                    .write(
+                            state.key(StoredClusterState.RECOVERY_KIT),
+                            kit.getBytes(StandardCharsets.UTF_8),
+                            StateStore.Durability.SYNC);
+        }
         beforeRecord.run();
         for (var name : List.of(StoredClusterState.MANAGER, RECORD)) {
             var content = text(name).getBytes(StandardCharsets.UTF_8);

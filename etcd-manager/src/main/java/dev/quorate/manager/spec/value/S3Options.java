@@ -8,7 +8,9 @@ import dev.quorate.net.Urls;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /// The S3 settings that override the AWS defaults.
@@ -122,6 +124,21 @@ public record S3Options(
                 region.map(S3AddressParser::region),
                 pathStyle,
                 caFile.map(S3AddressParser::caFile));
+    }
+
+    /// Parses the result of [StoreAddress#settings].
+    static S3Options fromSettings(Map<String, String> settings) {
+        Function<String, Optional<String>> value = name -> Optional.ofNullable(settings.get(name));
+        return parse(
+                        value.apply("s3-endpoint"),
+                        value.apply("s3-region"),
+                        settings.containsKey("s3-path-style"),
+                        value.apply("s3-ca"))
+                .with(
+                        value.apply("s3-profile"),
+                        value.apply("s3-kms-key-id"),
+                        value.apply("s3-storage-class"))
+                .withSse(value.apply("s3-sse"));
     }
 
     /// Returns whether the text of an address has the scheme to which these options apply.

@@ -7,7 +7,9 @@ import dev.quorate.Remedy;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// The location of a backup store, from the spec or `--store`. Parsing does not check that the
@@ -30,6 +32,33 @@ public sealed interface StoreAddress permits StoreAddress.Directory, S3Address {
     /// @throws OperatorException (bad input) if the address is invalid
     static StoreAddress parse(String text) {
         return StoreAddressParser.address(text);
+    }
+
+    /// Parses the result of [#settings], and ignores other names.
+    ///
+    /// @throws OperatorException (bad input) if a setting is invalid
+    static StoreAddress fromSettings(Map<String, String> settings) {
+        return S3Options.fromSettings(settings).address(settings.getOrDefault("store", ""));
+    }
+
+    /// Returns the [#arguments] by their names without dashes. A flag has the value `true`.
+    default Map<String, String> settings() {
+        var settings = new LinkedHashMap<String, String>();
+        String name = "";
+        for (String argument : arguments()) {
+            if (argument.startsWith("--")) {
+                name = argument.substring(2);
+                settings.put(name, "true");
+            } else {
+                settings.put(name, argument);
+            }
+        }
+        return settings;
+    }
+
+    /// Returns the file with the CAs of the store's server, unless those of the JDK apply.
+    default Optional<Path> caFile() {
+        return Optional.ofNullable(settings().get("s3-ca")).map(Path::of);
     }
 
     /// Returns a unique identifier. It includes the endpoint, because buckets on different servers

@@ -54,6 +54,9 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     /// escrow.
     public static final String MANAGER = "manager.json";
 
+    /// The public facts of the cluster's recovery kit.
+    public static final String RECOVERY_KIT = "recovery-kit.json";
+
     private static final Logger LOG = LoggerFactory.getLogger(StoredClusterState.class);
     static final String SPEC = "cluster.yaml";
     private static final String PKI = "pki";

@@ -1,0 +1,242 @@
+package dev.quorate.app.kit;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.Text;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// The content of a recovery kit. The file is an age identity file whose comments say where the
+/// backups are and which key signs them. `docs/reference/formats.md` has the layout.
+public final class RecoveryKit {
+    private static final String FORMAT = "1";
+    private static final Pattern SETTING = Pattern.compile("# ([a-z0-9-]+): (.+)");
+
+    /// The secret keys of a kit, each a line such as `AGE-SECRET-KEY-1…`.
+    ///
+    /// @param others identities that the operator has appended, which a rewrite must keep
+    record Keys(String backup, String escrow, List<String> others) {
+        static Keys generate() {
+            return new Keys(AgeIdentities.generate(), AgeIdentities.generate(), List.of());
+        }
+
+        String backupRecipient() {
+            return recipient(backup);
+        }
+
+        String escrowRecipient() {
+            return recipient(escrow);
+        }
+
+        private static String recipient(String identity) {
+            return AgeIdentities.of(List.of(identity)).recipients().texts().getFirst();
+        }
+
+        List<String> all() {
+            var all = new ArrayList<>(List.of(backup, escrow));
+            all.addAll(others);
+            return all;
+        }
+
+        @Override
+        public String toString() {
+            return "the identities of %s and %s".formatted(backupRecipient(), escrowRecipient());
+        }
+    }
+
+    private final String cluster;
+    private final String fingerprint;
+    private final StoreAddress store;
+    private final String storeCa;
+    private final Keys keys;
+
+    /// @param fingerprint empty until the cluster has a signing key
+    /// @param storeCa empty if the store has no CA file
+    RecoveryKit(String cluster, String fingerprint, StoreAddress store, String storeCa, Keys keys) {
+        this.cluster = cluster;
+        this.fingerprint = fingerprint;
+        this.store = store;
+        this.storeCa = storeCa;
+        this.keys = keys;
+    }
+
+    /// Reads a kit.
+    ///
+    /// @throws OperatorException (bad input) if the file is not a complete kit. The message never
+    ///   has a secret.
+    public static RecoveryKit read(Path file) throws IOException {
+        RecoveryKit kit = find(file).orElseThrow(() -> notAKit(file));
+        if (!kit.isComplete()) {
+            throw ErrorCode.CREDENTIALS_INVALID.error(
+                    "the recovery kit %s has no fingerprint, because the command that wrote it did not finish"
+                            .formatted(file),
+                    RecoveryKits.issue(kit.cluster(), file.toString()).comment("on the manager"));
+        }
+        return kit;
+    }
+
+    /// Returns the kit in a file, even an incomplete one, or empty for any other content.
+    static Optional<RecoveryKit> find(Path file) throws IOException {
+        if (AgeIdentities.isKey(file.toString())) {
+            throw ErrorCode.USAGE.error(
+                    "a recovery kit must be the name of a file, not its content",
+                    Remedy.check("save the kit in a file, and pass the name of that file"));
+        }
+        if (!Files.isRegularFile(file) || Files.size(file) > AgeIdentities.FILE_BYTES_MAX) {
+            return Optional.empty();
+        }
+        List<String> lines =
+                new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                        .lines()
+                        .map(String::strip)
+                        .toList();
+        var settings = new HashMap<String, String>();
+        for (String line : lines) {
+            Matcher setting = SETTING.matcher(line);
+            if (setting.matches()) {
+                settings.put(setting.group(1), setting.group(2));
+            }
+        }
+        if (!settings.containsKey("kit-format")) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(parse(settings, lines));
+        } catch (IllegalArgumentException | OperatorException damaged) {
+            throw ErrorCode.CREDENTIALS_INVALID.error(
+                    "cannot use the recovery kit %s: %s"
+                            .formatted(file, Text.printable(String.valueOf(damaged.getMessage()))),
+                    Remedy.check("use another copy of the kit"));
+        }
+    }
+
+    private static RecoveryKit parse(Map<String, String> settings, List<String> lines) {
+        if (!FORMAT.equals(settings.get("kit-format"))) {
+            throw new IllegalArgumentException("a newer version of Quorate has written it");
+        }
+        if (settings.values().stream().anyMatch(AgeIdentities::isKey)) {
+            throw new IllegalArgumentException("its line breaks were changed");
+        }
+        var identities =
+                new ArrayList<>(
+                        lines.stream()
+                                .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+                                .toList());
+        String backup = take(identities, required(settings, "backup-recipient"));
+        String escrow = take(identities, required(settings, "escrow-recipient"));
+        var keys = new Keys(backup, escrow, List.copyOf(identities));
+        var _ = AgeIdentities.of(keys.all());
+        var _ = required(settings, "store");
+        byte[] ca = Base64.getDecoder().decode(settings.getOrDefault("store-ca", ""));
+        return new RecoveryKit(
+                required(settings, "cluster"),
+                settings.getOrDefault("fingerprint", ""),
+                StoreAddress.fromSettings(settings),
+                new String(ca, StandardCharsets.UTF_8),
+                keys);
+    }
+
+    private static String required(Map<String, String> settings, String name) {
+        String value = settings.get(name);
+        if (value == null) {
+            throw new IllegalArgumentException("the line \"# %s:\" is missing".formatted(name));
+        }
+        return value;
+    }
+
+    /// Removes and returns the identity of a recipient.
+    private static String take(List<String> identities, String recipient) {
+        for (int i = 0; i < identities.size(); i++) {
+            if (Keys.recipient(identities.get(i)).equals(recipient)) {
+                return identities.remove(i);
+            }
+        }
+        throw new IllegalArgumentException("the identity of %s is missing".formatted(recipient));
+    }
+
+    private static OperatorException notAKit(Path file) {
+        if (!Files.exists(file)) {
+            return ErrorCode.CREDENTIALS_INVALID.error(
+                    "the recovery kit %s does not exist".formatted(file),
+                    Remedy.check("copy the kit to this machine, and pass its path"));
+        }
+        return ErrorCode.CREDENTIALS_INVALID.error(
+                "%s is not a recovery kit".formatted(file),
+                Remedy.check(
+                        "pass the file that --recovery-kit has written; a plain age identity file"
+                                + " goes with --identity"));
+    }
+
+    /// Returns the lines that [#read] reads.
+    List<String> lines() {
+        var lines = new ArrayList<String>();
+        lines.add("# kit-format: " + FORMAT);
+        lines.add("# cluster: " + cluster);
+        if (isComplete()) {
+            lines.add("# fingerprint: " + fingerprint);
+        }
+        store.settings().forEach((name, value) -> lines.add("# %s: %s".formatted(name, value)));
+        if (!storeCa.isEmpty()) {
+            byte[] pem = storeCa.getBytes(StandardCharsets.UTF_8);
+            lines.add("# store-ca: " + Base64.getEncoder().encodeToString(pem));
+        }
+        lines.add("# backup-recipient: " + keys.backupRecipient());
+        lines.add(keys.backup());
+        lines.add("# escrow-recipient: " + keys.escrowRecipient());
+        lines.add(keys.escrow());
+        lines.addAll(keys.others());
+        return lines;
+    }
+
+    boolean isComplete() {
+        return !fingerprint.isEmpty();
+    }
+
+    Keys keys() {
+        return keys;
+    }
+
+    public String cluster() {
+        return cluster;
+    }
+
+    /// Returns the fingerprint of the key that signed the backups when the kit was written.
+    public String fingerprint() {
+        return fingerprint;
+    }
+
+    /// Returns the store's address. Its CA file, if any, is a path on the machine that wrote the
+    /// kit; see [#storeCa].
+    public StoreAddress store() {
+        return store;
+    }
+
+    /// Returns the content of the store's CA file, in PEM.
+    public Optional<String> storeCa() {
+        return Optional.of(storeCa).filter(pem -> !pem.isEmpty());
+    }
+
+    /// Returns all identities, including the one that opens the escrow.
+    public AgeIdentities identities() {
+        return AgeIdentities.of(keys.all());
+    }
+
+    /// Returns the text of an identity file that opens the backups, but not the escrow.
+    public String backupIdentities() {
+        return keys.backup() + "\n";
+    }
+}
