@@ -176,7 +176,7 @@ class ImageIT {
                 """
                         .formatted(IMAGE);
         var guide =
-                Guide.read("docs/guide/compose.md")
+                Guide.read("docs/guide/installation.md")
                         .with("localhost/quorate:VERSION", IMAGE)
                         .with("docker compose", "docker-compose")
                         .with("s3://etcd-backups", "file:///store");
@@ -196,7 +196,7 @@ class ImageIT {
                         assertThat(Guide.type(host, guide.script("Check the status")).out())
                                 .contains("HEALTHY", "running (pid 1)"));
         host.succeed(etcdctl + "del by-dev/meta/key");
-        Guide.type(host, guide.with("REVISION", 2).script("Restore")).expect(0);
+        Guide.type(host, guide.with("REVISION", 2).script("Restore keys")).expect(0);
 
         assertThat(host.succeed(etcdctl + "get by-dev/meta/key")).contains("value");
         host.succeed("cd; docker-compose down");

@@ -66,7 +66,7 @@ class DocumentationSiteIT {
                 assertThat(page.locator("h3:target").textContent()).startsWith(reason.text());
             }
 
-            page.navigate(site + "guide/authentication.html");
+            page.navigate(site + "guide/clients.html");
             assertThat(page.locator("article ol:first-of-type > li pre").count())
                     .as("code in the steps of one list")
                     .isEqualTo(3);

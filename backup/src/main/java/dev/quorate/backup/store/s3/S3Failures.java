@@ -289,7 +289,7 @@ final class S3Failures {
             remedy =
                     Remedy.check(
                             "thaw the earlier versions of the objects; see"
-                                    + " docs/guide/cold-storage.md");
+                                    + " docs/reference/stores.md");
         }
         return ErrorCode.OBJECT_IN_COLD_STORAGE.error(
                 "the object is in cold storage (InvalidObjectState)", NOTHING_WRITTEN, remedy, e);

@@ -140,8 +140,8 @@ final class FileCopies {
             }
             LOG.warn(
                     "the state has an older {} than this machine; the newer one is saved in {}; to"
-                            + " use it, see \"Restore the state cluster\" in the high availability"
-                            + " guide",
+                            + " use it, see \"Restore the state cluster\" in"
+                            + " docs/reference/managers.md",
                     key,
                     quarantine);
         }
