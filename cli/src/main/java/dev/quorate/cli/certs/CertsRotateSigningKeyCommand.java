@@ -1,19 +1,24 @@
 package dev.quorate.cli.certs;
 
 import dev.quorate.app.certs.SigningKeyRotation;
+import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterOption;
+import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.LeakOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
+
+import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.nio.file.Path;
 
 /// Implements `quorate certs rotate-signing-key`.
 @Command(
@@ -22,11 +27,11 @@ import java.io.IOException;
             "Replace the key that signs backups",
             "The new key endorses the objects that are in the backup stores now. With the new"
                 + " fingerprint, nothing else that the old key signs is trusted. Takes a backup,"
-                + " and prints the recovery command to save.",
+                + " and updates the recovery kit or prints the recovery command to save.",
             "The members and the daemon keep running. If the command is interrupted, run it again."
         },
         footer = {
-            "  quorate certs rotate-signing-key -c prod",
+            "  quorate certs rotate-signing-key -c prod --recovery-kit prod.kit",
             "  quorate certs rotate-signing-key -c prod --leaked-since now-2d --dry-run"
         })
 public final class CertsRotateSigningKeyCommand extends ChangeCommand {
@@ -40,6 +45,15 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
                             + " objects then needs the old fingerprint.")
     private boolean omitUnreadable;
 
+    @Option(
+            names = "--recovery-kit",
+            paramLabel = "FILE",
+            converter = IdentityOption.FileName.class,
+            description =
+                    "Update this recovery kit for the new key. Without it, the kit becomes"
+                            + " outdated.")
+    private @Nullable Path kitFile;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         Terminal terminal = terminal();
@@ -49,9 +63,13 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
                         leak.since(spec.commandLine(), services().clock().instant()),
                         omitUnreadable);
         try (Cluster cluster = clusters().open(option.required())) {
+            KitUpdate kit =
+                    kitFile == null
+                            ? KitUpdate.NONE
+                            : services().kits().forNewSigningKey(kitFile, cluster);
             SigningKeyRotation.Plan plan = rotation.plan(cluster, request, terminal);
             terminal.note("Replace    " + plan.replacedSigner());
-            EndorsementView.print(terminal, plan.objects(), request.leakedSince());
+            EndorsementView.print(terminal, plan.objects(), request.leakedSince(), cluster.spec());
             plan.warnings().forEach(terminal::warning);
             if (change.dryRun) {
                 terminal.print(
@@ -66,8 +84,17 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
             terminal.confirm(
                     change, "Rotate the signing key of cluster \"%s\"".formatted(cluster.name()));
             SigningKeyRotation.Rotated rotated =
-                    rotation.rotate(cluster, request, change.lockTimeout(), caller(), terminal);
+                    kit.around(
+                            cluster.spec(),
+                            () ->
+                                    rotation.rotate(
+                                            cluster,
+                                            request,
+                                            change.lockTimeout(),
+                                            caller(),
+                                            terminal));
             terminal.print(rotated, output.format, this::printResult);
+            kit.report(terminal);
             return rotated.backup().isPresent() ? ExitCode.DONE : ExitCode.WARNINGS;
         }
     }
@@ -80,7 +107,9 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
                                 rotated.done().cluster(),
                                 rotated.backup().map(id -> ": first backup " + id).orElse("")));
         terminal.data("Signing key: " + rotated.signer());
-        terminal.data("");
-        rotated.recoveryCommand().lines().forEach(terminal::data);
+        if (kitFile == null) {
+            terminal.data("");
+            rotated.recoveryCommand().lines().forEach(terminal::data);
+        }
     }
 }

@@ -10,6 +10,8 @@ import dev.quorate.app.adoption.AdoptionPlanner;
 import dev.quorate.app.adoption.AdoptionService.Adopted;
 import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.RepairOptIn;
+import dev.quorate.app.kit.KitUpdate;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.PlanView;
@@ -35,7 +37,12 @@ import java.util.Optional;
 
 /// The prompts and output of the commands that adopt an adopted cluster or change its spec.
 record AdoptionFlow(
-        Services services, Terminal terminal, ChangeOptions change, Format format, Caller caller) {
+        Services services,
+        Terminal terminal,
+        ChangeOptions change,
+        Format format,
+        Caller caller,
+        KitUpdate kit) {
 
     /// Checks the cluster and the store and, unless this is a dry run, adopts the cluster.
     ///
@@ -58,6 +65,7 @@ record AdoptionFlow(
                                 Text.size(found.dbSize()),
                                 found.revision()));
         terminal.note("Backups    " + found.store() + (found.encrypted() ? ", encrypted" : ""));
+        kit.report(terminal);
         if (plan.endorsement().isPresent()) {
             // These keys may come from the store, so the operator must see them whole.
             spec.backup().recipients().forEach(key -> terminal.note("Recipient  " + key));
@@ -67,7 +75,8 @@ record AdoptionFlow(
         }
         plan.endorsement()
                 .ifPresent(objects ->
-                        EndorsementView.print(terminal, objects, baseline.trust().leakedSince()));
+                        EndorsementView.print(
+                                terminal, objects, baseline.trust().leakedSince(), spec));
         printChanges(plan);
         found.warnings().forEach(terminal::wrappedWarning);
         if (change.dryRun) {
@@ -86,15 +95,29 @@ record AdoptionFlow(
         }
         SettingsConfirmation confirmed = confirm(plan, confirm, otherwise);
         var adopted =
-                services.adoption()
-                        .apply(plan, change.lockTimeout(), caller.confirming(confirmed), terminal);
+                kit.around(
+                        plan.spec(),
+                        () ->
+                                services.adoption()
+                                        .apply(
+                                                plan,
+                                                change.lockTimeout(),
+                                                caller.confirming(confirmed),
+                                                terminal));
         terminal.print(adopted, format, this::print);
+        kit.report(terminal);
+        if (plan.endorsement().isPresent() && !kit.isGiven() && !spec.backup().escrow().isEmpty()) {
+            // This state has no record of the earlier manager's kit.
+            terminal.warning("a recovery kit with the earlier fingerprint is now outdated");
+            terminal.next(RecoveryKits.refresh(spec.name()));
+        }
         String purpose = "starts scheduled snapshots and continuous archiving";
         Remedy next =
                 adopted.daemonRunning()
                         ? Subcommand.CLUSTER_STATUS.on(spec.name())
                         : Subcommand.DAEMON_INSTALL
                                 .run()
+                                .withAll(kit.arguments())
                                 .comment(purpose)
                                 .inContainer(Subcommand.DAEMON_RUN.run().comment(purpose));
         terminal.next(next.then(checkRestore(spec.name())));
@@ -151,6 +174,9 @@ record AdoptionFlow(
         backup.suspicions().forEach(reason -> terminal.warning("the backup is suspect: " + reason));
         terminal.next(backup.source().acceptKeyCount());
         terminal.data("Signing key: " + adopted.signer());
+        if (kit.isGiven()) {
+            return;
+        }
         if (!adopted.earlierSigners().isEmpty()) {
             terminal.data(
                     "Save the new fingerprint. It also covers the earlier backups, and replaces "
@@ -170,17 +196,19 @@ record AdoptionFlow(
             List<String> escrow,
             @Nullable String confirm)
             throws IOException, InterruptedException {
-        var desired =
-                (file == null && !escrow.isEmpty()
-                                ? cluster.spec()
-                                : specs().planChange(cluster, file, terminal))
-                        .withEscrow(escrow);
+        boolean onlyAddsKeys = file == null && (!escrow.isEmpty() || kit.isGiven());
+        AdoptedSpec base =
+                onlyAddsKeys ? cluster.spec() : specs().planChange(cluster, file, terminal);
+        AdoptedSpec desired = kit.protect(base.withEscrow(escrow));
         var changes = SpecDiff.between(cluster.spec(), desired);
         List<SpecDiff.Change> weakenings = specs().weakenings(cluster, desired);
         boolean unchanged = changes.isEmpty() && weakenings.isEmpty();
         PlanView.printChanges(terminal, cluster, cluster.spec(), desired);
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
+            if (!change.dryRun) {
+                var _ = kit.around(desired, () -> desired);
+            }
             terminal.warnOfWeakening(cluster.name(), weakenings);
             specs().previewStores(cluster.spec(), desired, terminal);
             terminal.print(
@@ -201,15 +229,20 @@ record AdoptionFlow(
                             weakenings,
                             () -> terminal.confirm(change, "Apply"));
             terminal.print(
-                    specs().change(
-                                    cluster,
-                                    desired,
-                                    change.lockTimeout(),
-                                    caller.confirming(confirmed),
-                                    terminal),
+                    kit.around(
+                            desired,
+                            () ->
+                                    specs().change(
+                                                    cluster,
+                                                    desired,
+                                                    change.lockTimeout(),
+                                                    caller.confirming(confirmed),
+                                                    terminal)),
                     format,
                     _ -> terminal.data("Updated the " + subject));
         }
+        kit.report(terminal);
+        kit.reportNewRecipients(base, terminal);
         return ExitCode.DONE;
     }
 

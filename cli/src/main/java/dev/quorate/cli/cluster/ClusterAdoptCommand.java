@@ -12,7 +12,9 @@ import dev.quorate.app.adoption.DeployedCluster;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.app.adoption.RegistrationService;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.KitWriterOption;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.EscrowOption;
@@ -26,6 +28,7 @@ import dev.quorate.manager.spec.ExternalSpec.Installation;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.AgeRecipient;
 import dev.quorate.manager.spec.value.DnsLabel;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.kubernetes.Kubeconfig;
 
 import org.jspecify.annotations.Nullable;
@@ -55,8 +58,8 @@ import java.util.stream.Stream;
                 + " every change. Quorate writes nothing to the cluster, and changes its members"
                 + " only by command or with --repair.",
             "The name has up to 57 lowercase letters, digits and hyphens.",
-            "If the store has backups from a manager that was lost, --trust with their fingerprint"
-                    + " continues them under a new signing key.",
+            "If the store has backups from a manager that was lost, their --recovery-kit, or"
+                    + " --trust with their fingerprint, continues them under a new signing key.",
             "With -f and --signing-key, the command registers the cluster of `daemon run --spec` on"
                 + " another machine, only to restore it, even while etcd is down. That machine"
                 + " prunes nothing and changes no settings. --deployment does the same for the Helm"
@@ -66,7 +69,8 @@ import java.util.stream.Stream;
                 + " else. --ssh adds hosts and copies renewed certificates."
         },
         footer = {
-            "  quorate cluster adopt -c prod --discover --store s3://etcd-backups",
+            "  quorate cluster adopt -c prod --discover --store s3://etcd-backups --recovery-kit"
+                    + " prod.kit",
             "  quorate cluster adopt -c prod --ssh ops@192.0.2.11,ops@192.0.2.12,ops@192.0.2.13",
             "  quorate cluster adopt -c prod --endpoints https://192.0.2.11:2379 --cacert ca.crt"
                     + " --cert c.crt --key c.key",
@@ -121,12 +125,13 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     @Mixin private TrustOption trust;
     @Mixin private LeakOption leak;
     @Mixin private EscrowOption escrow;
+    @Mixin private KitWriterOption kitOption;
 
     @Option(
             names = "--recipient",
             paramLabel = "AGE_KEY",
             description =
-                    "Encrypt backups for this public key from age-keygen, instead of any earlier"
+                    "Encrypt backups for this age public key, instead of any earlier"
                             + " ones. Can be repeated.")
     private List<String> recipients = List.of();
 
@@ -165,7 +170,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                 && hasOnlyOptions(
                         "--(repair|cluster|wait|timeout|dry-run|yes|no-input|output|verbose)")) {
             try (var cluster = services().adoptedSpecs().openForRepair(name)) {
-                return flow().turnOnRepair(cluster);
+                return flow(KitUpdate.NONE).turnOnRepair(cluster);
             }
         }
         return adopt(name);
@@ -176,8 +181,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                 .allMatch(given -> given.longestName().matches(pattern));
     }
 
-    private AdoptionFlow flow() {
-        return new AdoptionFlow(services(), terminal(), change, output.format, caller());
+    private AdoptionFlow flow(KitUpdate kit) {
+        return new AdoptionFlow(services(), terminal(), change, output.format, caller(), kit);
     }
 
     private int register(Path specFile, Path key) throws IOException, InterruptedException {
@@ -269,16 +274,22 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         } catch (IllegalArgumentException malformed) {
             throw usageError(String.valueOf(malformed.getMessage()));
         }
-        var address = store.incompleteAddressForWriting(spec.commandLine());
+        KitUpdate kit = kitOption.forAdoption(services().kits(), name);
+        Optional<StoreAddress> address = store.incompleteAddressForWriting(spec.commandLine());
+        if (address.isEmpty()) {
+            address = kit.store();
+        }
+        List<String> fingerprints =
+                Stream.concat(trust.fingerprints().stream(), kit.trusted().stream()).toList();
 
         Optional<Instant> leakedSince =
                 leak.since(spec.commandLine(), services().clock().instant());
-        if (leakedSince.isPresent() && trust.fingerprints().isEmpty()) {
+        if (leakedSince.isPresent() && fingerprints.isEmpty()) {
             throw usageError("--leaked-since requires --trust, the fingerprint of the leaked key");
         }
         var escrowKeys = escrow.recipients(spec.commandLine());
         var service = services().adoptionPlanner();
-        var trusted = new AdoptionPlanner.Trust(trust.fingerprints(), leakedSince);
+        var trusted = new AdoptionPlanner.Trust(fingerprints, leakedSince);
         Baseline baseline =
                 service.baseline(
                         name,
@@ -314,20 +325,19 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                 .ifPresent(password ->
                         secrets.put(external.login().orElseThrow().passwordFile(), password));
         try {
-            AdoptedSpec wanted = baseline.with(external, keys, escrowKeys, repair);
+            AdoptedSpec wanted = kit.protect(baseline.with(external, keys, escrowKeys, repair));
             String question =
                     baseline.active()
                             ? "Update cluster \"%s\" and take a backup"
                             : "Adopt the cluster as \"%s\" and take a first backup";
-            return flow().adopt(
-                            baseline, wanted, secrets, confirm, prompt(question.formatted(name)));
+            return flow(kit)
+                    .adopt(baseline, wanted, secrets, confirm, prompt(question.formatted(name)));
         } catch (OperatorException refused) {
             var takeover =
                     Remedy.repeat()
                             .with("--trust", "FINGERPRINT")
                             .comment("continues them under a new signing key");
-            throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER
-                            && trust.fingerprints().isEmpty()
+            throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER && fingerprints.isEmpty()
                     ? refused.withRemedy(refused.remedy().then(takeover))
                     : refused;
         }

@@ -6,9 +6,12 @@ import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.app.certs.CertificateService;
 import dev.quorate.app.cluster.ChangePlan;
+import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.KitWriterOption;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.EscrowOption;
@@ -45,6 +48,7 @@ import java.util.List;
         footer = {
             "  quorate cluster apply -c prod -f prod.yaml",
             "  quorate cluster apply -c prod -f prod.yaml --dry-run",
+            "  quorate cluster apply -c prod --recovery-kit prod.kit",
             "  quorate cluster apply -c prod"
         })
 @OverrideOptions.Checks(SafetyCheck.PREFLIGHT)
@@ -65,6 +69,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
     @Mixin private ClusterArgument option;
     @Mixin private OverrideOptions override;
     @Mixin private EscrowOption escrow;
+    @Mixin private KitWriterOption kitOption;
+
+    private KitUpdate kit = KitUpdate.NONE;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -72,20 +79,32 @@ public final class ClusterApplyCommand extends ChangeCommand {
 
         var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = clusters().open(option.required())) {
+            kit = kitOption.forCluster(services().kits(), cluster.name());
             return switch (cluster) {
-                case ManagedCluster managed -> apply(managed, escrowKeys);
+                case ManagedCluster managed -> reconcile(managed, escrowKeys);
                 case AdoptedCluster adopted ->
-                        new AdoptionFlow(services(), terminal(), change, output.format, caller())
+                        new AdoptionFlow(
+                                        services(),
+                                        terminal(),
+                                        change,
+                                        output.format,
+                                        caller(),
+                                        kit)
                                 .apply(adopted, file, escrowKeys, confirm);
             };
         }
     }
 
-    private int apply(ManagedCluster cluster, List<String> escrowKeys)
+    private int reconcile(ManagedCluster cluster, List<String> escrowKeys)
             throws IOException, InterruptedException {
         var service = services().clusterChanges();
         awaitReady(cluster);
-        var plan = service.planApply(cluster, file, escrowKeys, terminal());
+        var plan =
+                service.planApply(
+                        cluster,
+                        file,
+                        given -> kit.protect(given.withEscrow(escrowKeys)),
+                        terminal());
         if (change.dryRun) {
             services().changes().tryNewStores(plan, /* dryRun= */ true, terminal());
             terminal().warnOfWeakening(cluster.name(), weakenings(plan));
@@ -100,6 +119,8 @@ public final class ClusterApplyCommand extends ChangeCommand {
             }
             throw failed;
         }
+        kit.report(terminal());
+        kit.reportNewRecipients(plan.current(), terminal());
         boolean settled = examineOldData(cluster);
         boolean complete = reissueCertificates(cluster, plan.desired().extraNames());
         var drift = service.flagDrift(plan);
@@ -108,6 +129,12 @@ public final class ClusterApplyCommand extends ChangeCommand {
         return (drift.isEmpty() && complete && !hookFailed && settled) || change.dryRun
                 ? ExitCode.DONE
                 : ExitCode.WARNINGS;
+    }
+
+    @Override
+    protected ChangeResult apply(ChangePlan plan, SettingsConfirmation confirmed)
+            throws IOException, InterruptedException {
+        return kit.around(plan.desired(), () -> super.apply(plan, confirmed));
     }
 
     @Override

@@ -7,7 +7,10 @@ import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.host.Servers;
+import dev.quorate.app.kit.KitUpdate;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.KitWriterOption;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
@@ -33,6 +36,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// Implements `quorate cluster create`.
 @Command(
@@ -73,6 +77,9 @@ public final class ClusterCreateCommand extends ChangeCommand {
     private @Nullable String confirm;
 
     @Mixin private EscrowOption escrow;
+    @Mixin private KitWriterOption kitOption;
+
+    private KitUpdate kit = KitUpdate.NONE;
 
     static final class Source {
         @Option(
@@ -109,15 +116,18 @@ public final class ClusterCreateCommand extends ChangeCommand {
                                     Optional.of(managed),
                                     0,
                                     Optional.empty(),
-                                    escrowKeys));
+                                    additions(managed.name(), escrowKeys)));
             case AdoptedSpec adopted -> adopt(adopted, source.file);
         };
     }
 
     private int adopt(AdoptedSpec read, Path file) throws IOException, InterruptedException {
-        Baseline baseline = services().adoptionPlanner().baselineOf(read, file, terminal());
-        return new AdoptionFlow(services(), terminal(), change, output.format, caller())
-                .adopt(baseline, read, Map.of(), confirm, Terminal.Prompt.NONE);
+        kit = kitOption.forAdoption(services().kits(), read.name());
+        kit.requireOwn();
+        AdoptedSpec wanted = kit.protect(read);
+        Baseline baseline = services().adoptionPlanner().baselineOf(wanted, file, terminal());
+        return new AdoptionFlow(services(), terminal(), change, output.format, caller(), kit)
+                .adopt(baseline, wanted, Map.of(), confirm, Terminal.Prompt.NONE);
     }
 
     private int create(ClusterCreator.Request request) throws IOException, InterruptedException {
@@ -132,10 +142,11 @@ public final class ClusterCreateCommand extends ChangeCommand {
         Optional<StoreAddress> remote = backup.store().filter(StoreAddress::isRemote);
         if (backup.recipients().isEmpty() && remote.isPresent()) {
             terminal.warning(
-                    "backups in %s are not encrypted, and they contain every secret in etcd; set backup.encryption.recipients to a key from age-keygen"
+                    "backups in %s are not encrypted, and they contain every secret in etcd; add --recovery-kit FILE"
                             .formatted(remote.get()));
         }
         if (change.dryRun) {
+            kit.report(terminal);
             var dryRun = creator.dryRun(plan, terminal);
             var summary =
                     "Would create cluster \"%s\": %s, etcd %s, on %s. Nothing was changed."
@@ -153,14 +164,20 @@ public final class ClusterCreateCommand extends ChangeCommand {
             requireComplete(dryRun.preview());
         } else {
             print(
-                    creator.apply(plan, change.timeouts(), caller(), terminal),
+                    kit.around(
+                            plan.spec(),
+                            () -> creator.apply(plan, change.timeouts(), caller(), terminal)),
                     "Cluster \"%s\" created".formatted(name));
-            try (Cluster cluster = clusters().open(name)) {
-                RecoveryCommand.of(cluster).lines().forEach(terminal::note);
+            kit.report(terminal);
+            request.file().ifPresent(given -> kit.reportNewRecipients(given, terminal));
+            if (!kit.isGiven()) {
+                try (Cluster cluster = clusters().open(name)) {
+                    RecoveryCommand.of(cluster).lines().forEach(terminal::note);
+                }
             }
             if (EscrowService.missing(plan.spec())) {
                 terminal.warning("without an escrow, the CAs are lost if this machine is lost");
-                terminal.next(EscrowService.enable(name));
+                terminal.next(RecoveryKits.issue(name));
             }
             terminal.next(
                     Remedy.shell(
@@ -170,7 +187,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
         return ExitCode.DONE;
     }
 
-    private ClusterCreator.Request localRequest(@Nullable String name, List<String> escrowKeys) {
+    private ClusterCreator.Request localRequest(@Nullable String name, List<String> escrowKeys)
+            throws IOException {
         if (name == null) {
             throw usageError("--local requires -c NAME");
         }
@@ -180,7 +198,13 @@ public final class ClusterCreateCommand extends ChangeCommand {
                 source.local,
                 Optional.ofNullable(version)
                         .map(text -> EtcdVersionOption.parse(text, spec.commandLine())),
-                escrowKeys);
+                additions(name, escrowKeys));
+    }
+
+    private UnaryOperator<ManagedSpec> additions(String name, List<String> escrowKeys)
+            throws IOException {
+        kit = kitOption.forCluster(services().kits(), name);
+        return given -> kit.protect(given.withEscrow(escrowKeys));
     }
 
     private void checkName(String given) {

@@ -7,6 +7,7 @@ import dev.quorate.Text;
 import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.app.takeover.TakeoverPlan;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.LeakOption;
@@ -137,6 +138,9 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
                     "the cluster gets a new signing key, which does not cover what another key has"
                             + " signed, or what the old key has signed since it was replaced or has"
                             + " leaked");
+        }
+        if (plan.inputs().leakedSince().isPresent()) {
+            EndorsementView.warnOfKits(terminal, plan.escrowRecipients());
         }
         if (plan.newSigningKey() && plan.inputs().leakedSince().isEmpty()) {
             terminal.warning(

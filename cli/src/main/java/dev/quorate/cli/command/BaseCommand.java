@@ -7,6 +7,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.wiring.Services;
@@ -70,8 +71,8 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
         return dryRun != null && !dryRun.<Boolean>getValue();
     }
 
-    /// Updates the escrows and closes what [#services] has opened. This is called after the command
-    /// has run, even if it failed.
+    /// Reports outdated recovery kits, updates the escrows, and closes what [#services] has opened.
+    /// This is called after the command has run, even if it failed.
     public final synchronized void finish() {
         if (services == null) {
             return;
@@ -81,7 +82,10 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
             if (changesState()) {
                 services.clusters()
                         .openedState()
-                        .ifPresent(state -> services().escrows(state).updateAll(terminal()));
+                        .ifPresent(state -> {
+                            RecoveryKits.reportOutdated(state, terminal());
+                            services().escrows(state).updateAll(terminal());
+                        });
             }
         } finally {
             services.clusters().close();

@@ -65,12 +65,17 @@ public abstract class ChangeCommand extends BaseCommand {
         }
         PlanView.print(terminal, plan);
         SettingsConfirmation confirmed = confirm(plan, confirmation);
-        ChangeResult result =
-                services()
-                        .changes()
-                        .apply(plan, change.timeouts(), caller().confirming(confirmed), terminal);
+        ChangeResult result = apply(plan, confirmed);
         print(result, outcome);
         return result.verified() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    /// Applies a plan that the operator has confirmed.
+    protected ChangeResult apply(ChangePlan plan, SettingsConfirmation confirmed)
+            throws IOException, InterruptedException {
+        return services()
+                .changes()
+                .apply(plan, change.timeouts(), caller().confirming(confirmed), terminal());
     }
 
     /// Confirms a plan. A smaller cluster is the only weakening here, and the command itself asks

@@ -1,7 +1,9 @@
 package dev.quorate.cli.command;
 
 import dev.quorate.Text;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.backup.repository.EndorsementScan;
+import dev.quorate.manager.spec.ClusterSpec;
 
 import java.time.Instant;
 import java.util.List;
@@ -14,7 +16,10 @@ public final class EndorsementView {
     private EndorsementView() {}
 
     public static void print(
-            Terminal terminal, EndorsementScan.Summary objects, Optional<Instant> leakedSince) {
+            Terminal terminal,
+            EndorsementScan.Summary objects,
+            Optional<Instant> leakedSince,
+            ClusterSpec spec) {
         terminal.note(
                 "Endorse    %s, including %s"
                         .formatted(
@@ -34,6 +39,14 @@ public final class EndorsementView {
         backups.stream().limit(BACKUPS_MAX).forEach(id -> terminal.note("           " + id));
         if (backups.size() > BACKUPS_MAX) {
             terminal.note("           and %d more".formatted(backups.size() - BACKUPS_MAX));
+        }
+        warnOfKits(terminal, spec.backup().escrow());
+    }
+
+    /// Warns after a leak. Only a cluster with an escrow can have a recovery kit.
+    public static void warnOfKits(Terminal terminal, List<String> escrowRecipients) {
+        if (!escrowRecipients.isEmpty()) {
+            terminal.wrappedWarning(RecoveryKits.UNSAFE_AFTER_LEAK);
         }
     }
 }

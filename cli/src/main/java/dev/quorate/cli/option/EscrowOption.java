@@ -14,9 +14,8 @@ public final class EscrowOption {
             names = "--escrow-recipient",
             paramLabel = "AGE_KEY",
             description =
-                    "Store Quorate's own keys with the backups, encrypted for this public key from"
-                            + " age-keygen, so that `dr recover-manager` can recover them."
-                            + " Repeatable.")
+                    "Also encrypt the escrow, which has Quorate's own keys, for this age public"
+                            + " key. Repeatable.")
     private List<String> recipients = List.of();
 
     public List<String> recipients(CommandLine commandLine) {

@@ -297,8 +297,8 @@ public final class AdoptionPlanner {
         ControlPlaneBackup.unprotected(spec).map(Warning::text).ifPresent(warnings::add);
         if (!encrypted(spec)) {
             warnings.add(
-                    "backups are not encrypted, and they contain every secret in etcd; use"
-                            + " --recipient or backup.encryption with a key from age-keygen");
+                    "backups are not encrypted, and they contain every secret in etcd; add"
+                            + " --recovery-kit FILE");
         }
         Optional<Path> directory = clusters.managerState().storeOf(spec).directory();
         if (directory.isPresent() && directory.get().startsWith(clusters.stateRoot())) {

@@ -7,6 +7,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.Warning;
 import dev.quorate.app.Errors;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.NodeFiles;
@@ -69,7 +70,7 @@ public final class ControlPlaneBackup {
         }
         String cause = hosts ? "there is no escrow" : "the spec lists no hosts";
         String fix =
-                "use %s --escrow-recipient KEY (from age-keygen)"
+                "use %s --recovery-kit FILE"
                         .formatted(
                                 hosts ? "`cluster apply` with" : "`cluster adopt` with --ssh and");
         Optional<RancherServer> server = adopted.access().rancher();
@@ -88,7 +89,7 @@ public final class ControlPlaneBackup {
     /// Returns the commands that resolve [#unprotected].
     public static Remedy enable(ClusterSpec spec) {
         Remedy escrow =
-                spec.backup().escrow().isEmpty() ? EscrowService.enable(spec.name()) : Remedy.NONE;
+                spec.backup().escrow().isEmpty() ? RecoveryKits.issue(spec.name()) : Remedy.NONE;
         if (!spec.accessibleHosts().isEmpty()) {
             return escrow;
         }

@@ -2,7 +2,6 @@ package dev.quorate.app.backup;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
-import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
@@ -34,13 +33,6 @@ public final class EscrowService {
         this.directory = directory;
         this.connector = connector;
         this.claims = claims;
-    }
-
-    /// Returns the commands that enable the escrow of a managed cluster.
-    public static Remedy enable(String cluster) {
-        return Remedy.shell("age-keygen -o recovery.txt")
-                .comment("prints AGE_KEY; keep the file on another machine")
-                .then(Subcommand.CLUSTER_APPLY.on(cluster).with("--escrow-recipient", "AGE_KEY"));
     }
 
     /// Returns whether the loss of this machine would leave members on servers without a manager.

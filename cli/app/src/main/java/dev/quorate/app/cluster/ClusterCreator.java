@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// Creates a cluster, or resumes a creation that was interrupted.
 public final class ClusterCreator {
@@ -69,13 +70,13 @@ public final class ClusterCreator {
     /// @param file the result of [#read]
     /// @param localMembers ignored if there is a file
     /// @param version for local members; empty for the default
-    /// @param escrow the escrow recipients for local members
+    /// @param additions adds the settings of the command line, such as recipients
     public record Request(
             String name,
             Optional<ManagedSpec> file,
             int localMembers,
             Optional<EtcdVersion> version,
-            List<String> escrow) {
+            UnaryOperator<ManagedSpec> additions) {
         /// Returns the command line after `quorate`, for the journal and the lock.
         public String command() {
             return "cluster create " + name;
@@ -215,7 +216,7 @@ public final class ClusterCreator {
     private ManagedSpec spec(
             ClusterRegistry registry, Request request, Optional<ManagedSpec> interrupted)
             throws IOException {
-        var fromFile = request.file();
+        Optional<ManagedSpec> fromFile = request.file().map(request.additions());
         if (interrupted.isPresent()) {
             var started = interrupted.get();
             // Ports are not compared for local members: they keep the ones that were chosen first.
@@ -223,9 +224,8 @@ public final class ClusterCreator {
                     fromFile.isPresent()
                             ? registry.keepingAssignedStore(fromFile.get(), started).equals(started)
                             : request.localMembers() == started.members()
-                                    && request.version()
-                                            .map(started.version()::equals)
-                                            .orElse(true);
+                                    && request.version().map(started.version()::equals).orElse(true)
+                                    && request.additions().apply(started).equals(started);
             if (!matches) {
                 throw inProgress(
                         request.name(),
@@ -239,14 +239,18 @@ public final class ClusterCreator {
         if (fromFile.isPresent()) {
             return fromFile.get();
         }
-        return localHosts
-                .newSpecs()
-                .create(
-                        request.name(),
-                        request.localMembers(),
-                        request.version().orElse(EtcdVersion.DEFAULT),
-                        clusters.managerState().root().resolve("data").resolve(request.name()))
-                .withEscrow(request.escrow());
+        ManagedSpec local =
+                localHosts
+                        .newSpecs()
+                        .create(
+                                request.name(),
+                                request.localMembers(),
+                                request.version().orElse(EtcdVersion.DEFAULT),
+                                clusters.managerState()
+                                        .root()
+                                        .resolve("data")
+                                        .resolve(request.name()));
+        return request.additions().apply(local);
     }
 
     /// Reads the spec of a new managed or adopted cluster.

@@ -21,6 +21,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.release.install.EtcdReleases;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
@@ -33,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -72,16 +74,16 @@ public final class ClusterService {
     /// Plans reconciling the cluster with a spec.
     ///
     /// @param file a changed spec; null for the stored one
-    /// @param escrow escrow recipients to add
+    /// @param additions adds the settings of the command line, such as recipients
     public ChangePlan planApply(
             ManagedCluster cluster,
             @Nullable Path file,
-            List<String> escrow,
+            UnaryOperator<ManagedSpec> additions,
             ProgressListener progress)
             throws IOException, InterruptedException {
         var desired = file == null ? cluster.spec() : specs.readChange(file, cluster, progress);
         var command = "cluster apply -c " + cluster.name();
-        var target = new ChangePlan.Managed(cluster, cluster.spec(), desired.withEscrow(escrow));
+        var target = new ChangePlan.Managed(cluster, cluster.spec(), additions.apply(desired));
         if (SpecDiff.policiesDiffer(cluster.spec(), target.desired())) {
             cluster.state().settings().requirePermitted(target.desired());
         }

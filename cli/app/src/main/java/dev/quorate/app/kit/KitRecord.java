@@ -8,6 +8,7 @@ import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Optional;
 
 /// The public facts of the last recovery kit that was written for a cluster. It has neither the
@@ -50,20 +51,21 @@ public record KitRecord(
 
     Optional<String> whyOutdated(StoredClusterState state, ClusterSpec spec, StoreAddress current)
             throws IOException {
+        var reasons = new ArrayList<String>();
         String signer = state.openPki().signer().verifyingKey().fingerprint();
         if (!signer.equals(fingerprint)) {
-            return Optional.of("the signing key is now " + signer);
+            reasons.add("the signing key is now " + signer);
         }
         if (!current.id().equals(store) && !Stores.complete(current).id().equals(store)) {
-            return Optional.of("the backup store is now " + current.id());
-        }
-        if (!spec.backup().escrow().contains(escrowRecipient)) {
-            return Optional.of("the escrow is no longer encrypted for it");
+            reasons.add("the backup store is now " + current.id());
         }
         if (!spec.backup().recipients().contains(backupRecipient)) {
-            return Optional.of("new backups are no longer encrypted for it");
+            reasons.add("new backups are not encrypted for it");
         }
-        return Optional.empty();
+        if (!spec.backup().escrow().contains(escrowRecipient)) {
+            reasons.add("the escrow is not encrypted for it");
+        }
+        return reasons.isEmpty() ? Optional.empty() : Optional.of(String.join(", and ", reasons));
     }
 
     KitRecord withReported(String reason) {

@@ -1,18 +1,134 @@
 package dev.quorate.app.kit;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.NoticeListener;
+import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
+import dev.quorate.app.Clusters;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
-/// Writes recovery kits.
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// Decides whether a command may write a recovery kit to a file, and reports kits that have become
+/// outdated.
+///
+/// A file that does not exist becomes a kit with new identities. An existing kit of the cluster
+/// keeps its identities. Each method refuses any other file as bad input, and writes nothing.
 public final class RecoveryKits {
-    private RecoveryKits() {}
+    /// The warning for every command that is told of a leak.
+    public static final String UNSAFE_AFTER_LEAK =
+            "every earlier recovery kit of this cluster is unsafe, because it trusts what the"
+                + " leaked key signs. If a kit itself may have leaked, its holder can read each new"
+                + " key from the escrow: write a new kit to another file, remove the old recipients"
+                + " from the spec, and rotate the signing key after that";
+
+    private final Clusters clusters;
+
+    public RecoveryKits(Clusters clusters) {
+        this.clusters = clusters;
+    }
 
     /// Returns the command that writes a cluster's kit, or updates it if the file is one.
     public static Remedy issue(String cluster) {
         return issue(cluster, cluster + ".kit");
     }
 
+    /// Returns the command that updates an outdated kit.
+    public static Remedy refresh(String cluster) {
+        return issue(cluster).comment("updates your copy of the kit, and keeps its keys");
+    }
+
     static Remedy issue(String cluster, String file) {
         return Subcommand.CLUSTER_APPLY.on(cluster).with("--recovery-kit", file);
+    }
+
+    /// Plans the kit of a cluster that exists or is being created. The kit of a destroyed cluster
+    /// is refused, because it is the only way to that cluster's backups.
+    public KitUpdate forCluster(Path file, String name) throws IOException {
+        Optional<StoredClusterState> state = clusters.managerState().cluster(name);
+        boolean exists =
+                state.isPresent() && state.get().record().state() != ClusterRecord.State.DESTROYED;
+        var kit = new KitFile(clusters, file, name, exists ? keysOf(state.get()) : List.of());
+        kit.requireOwn();
+        return kit;
+    }
+
+    /// Plans the kit of an adoption. A kit with another signing key makes the adoption a takeover
+    /// of that key's backups.
+    public KitUpdate forAdoption(Path file, String name) throws IOException {
+        boolean keepsKey = clusters.registry().adoptedBefore(name).isPresent();
+        return new KitFile(
+                clusters,
+                file,
+                name,
+                keepsKey ? keysOf(clusters.managerState().clusterDirectory(name)) : List.of());
+    }
+
+    /// Plans the update of a kit for which the cluster already encrypts, by a command that changes
+    /// no settings.
+    public KitUpdate forNewSigningKey(Path file, Cluster cluster) throws IOException {
+        KitUpdate update = forCluster(file, cluster.name());
+        if (!update.protect(cluster.spec()).equals(cluster.spec())) {
+            throw ErrorCode.USAGE.error(
+                    "%s is not a recovery kit for which cluster \"%s\" encrypts"
+                            .formatted(file, cluster.name()),
+                    Remedy.check("copy the cluster's kit to this machine, and pass its path")
+                            .or(
+                                    issue(cluster.name(), file.toString())
+                                            .comment("if you want a new kit")));
+        }
+        return update;
+    }
+
+    private static List<VerifyingKey> keysOf(StoredClusterState state) throws IOException {
+        return state.openPki().signer().verifyingKey().andPredecessors();
+    }
+
+    /// Warns once of each kit that has become outdated. It runs after every command that makes
+    /// changes, so that no command can outdate a kit silently.
+    public static void reportOutdated(ManagerState manager, NoticeListener notices) {
+        try {
+            if (manager.stateStore().problem().isEmpty()) {
+                for (String name : manager.clusters()) {
+                    reportOutdated(manager, manager.clusterDirectory(name), notices);
+                }
+            }
+        } catch (IOException | UncheckedIOException | OperatorException _) {
+            // Other commands report a state that is unreadable.
+        }
+    }
+
+    private static void reportOutdated(
+            ManagerState manager, StoredClusterState state, NoticeListener notices) {
+        try {
+            Optional<KitRecord> kit = KitRecord.read(state);
+            if (kit.isEmpty() || state.record().state() == ClusterRecord.State.DESTROYED) {
+                return;
+            }
+            ClusterSpec spec = manager.spec(state);
+            String reason = kit.get().whyOutdated(state, spec, manager.storeOf(spec)).orElse("");
+            if (reason.equals(kit.get().reported())) {
+                return;
+            }
+            if (!reason.isEmpty()) {
+                notices.warning(
+                        "the recovery kit of cluster \"%s\" is outdated: %s"
+                                .formatted(state.name(), reason));
+                notices.next(refresh(state.name()));
+            }
+            KitRecord.file(state).write(kit.get().withReported(reason));
+        } catch (IOException | UncheckedIOException | OperatorException _) {
+            // Other commands report a cluster that is unreadable.
+        }
     }
 }

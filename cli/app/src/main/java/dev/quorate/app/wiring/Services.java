@@ -49,6 +49,7 @@ import dev.quorate.app.jobs.DrillJob;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.jobs.ReadinessService;
 import dev.quorate.app.jobs.ScheduleService;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectService;
 import dev.quorate.app.maintenance.DefragService;
@@ -197,6 +198,10 @@ public final class Services {
                 this::keyHistory,
                 this::kubeDeletions,
                 identities);
+    }
+
+    public RecoveryKits kits() {
+        return new RecoveryKits(clusters);
     }
 
     public AdoptionService adoption() {

@@ -6,6 +6,7 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.app.backup.CopyService;
 import dev.quorate.app.backup.EscrowService;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
@@ -228,7 +229,7 @@ public final class StoreRules {
                                     Reason.ESCROW_MISSING,
                                     "there is no escrow: the CAs are lost if Quorate's state is"
                                             + " lost")
-                            .withRemedy(EscrowService.enable(facts.name())));
+                            .withRemedy(RecoveryKits.issue(facts.name())));
         }
         return ControlPlaneBackup.unprotected(facts.spec())
                 .map(message ->

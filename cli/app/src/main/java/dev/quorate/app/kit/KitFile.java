@@ -1,0 +1,293 @@
+package dev.quorate.app.kit;
+
+import dev.quorate.ErrorCode;
+import dev.quorate.ErrorText;
+import dev.quorate.NoticeListener;
+import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
+import dev.quorate.app.Clusters;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.certs.VerifyingKey;
+import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/// The only writer of recovery kits. It replaces a file only if that is a kit with the same
+/// identities.
+final class KitFile implements KitUpdate {
+    private final Clusters clusters;
+    private final Path file;
+    private final String cluster;
+    private final RecoveryKit.Keys keys;
+
+    /// The file's content when the command began.
+    private final Optional<RecoveryKit> earlier;
+
+    /// Whether the earlier kit has a signing key that this state lacks.
+    private final boolean foreign;
+
+    private Optional<RecoveryKit> written = Optional.empty();
+
+    /// @param ownKeys the signing keys with which an existing kit is one of this cluster
+    KitFile(Clusters clusters, Path file, String cluster, List<VerifyingKey> ownKeys)
+            throws IOException {
+        this.clusters = clusters;
+        this.file = file;
+        this.cluster = cluster;
+        this.earlier = existing();
+        this.keys = earlier.map(RecoveryKit::keys).orElseGet(RecoveryKit.Keys::generate);
+        List<String> own = ownKeys.stream().map(VerifyingKey::fingerprint).toList();
+        this.foreign =
+                earlier.filter(kit -> kit.isComplete() && !own.contains(kit.fingerprint()))
+                        .isPresent();
+        requireOutside(clusters.stateRoot(), "the state directory");
+    }
+
+    private Optional<RecoveryKit> existing() throws IOException {
+        Optional<RecoveryKit> kit = RecoveryKit.find(file);
+        if (kit.isEmpty() && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw occupied("it is not a recovery kit");
+        }
+        if (kit.isPresent() && !kit.get().cluster().equals(cluster)) {
+            throw occupied(
+                    "it is the recovery kit of cluster \"%s\"".formatted(kit.get().cluster()));
+        }
+        if (!Files.isDirectory(directory())) {
+            throw unwritable("the directory %s does not exist".formatted(directory()));
+        }
+        if (!Files.isWritable(directory())) {
+            throw unwritable("permission denied in " + directory());
+        }
+        return kit;
+    }
+
+    boolean exists() {
+        return earlier.isPresent();
+    }
+
+    @Override
+    public void requireOwn() {
+        if (foreign) {
+            throw ofAnotherCluster();
+        }
+    }
+
+    private OperatorException ofAnotherCluster() {
+        RecoveryKit kit = earlier.orElseThrow();
+        return occupied(
+                "it is the recovery kit of another cluster named \"%s\", or of a later manager, with the signing key %s and the store %s"
+                        .formatted(cluster, kit.fingerprint(), kit.store()));
+    }
+
+    private OperatorException occupied(String cause) {
+        return ErrorCode.FILE_EXISTS.error(
+                "cannot write the recovery kit to %s: %s".formatted(file, cause),
+                "The file is unchanged.",
+                Remedy.check("keep that file, and pass another name to --recovery-kit"));
+    }
+
+    private OperatorException unwritable(String cause) {
+        return ErrorCode.USAGE.error(
+                "cannot write the recovery kit to %s: %s".formatted(file, cause),
+                Remedy.check("pass another path to --recovery-kit"));
+    }
+
+    /// A kit there would be copied or lost together with what it protects.
+    private void requireOutside(Path place, String name) throws IOException {
+        if (Files.exists(place) && directory().toRealPath().startsWith(place.toRealPath())) {
+            throw unwritable("it would be inside " + name);
+        }
+    }
+
+    /// Returns the file behind any link, so that a link's target does not stay outdated.
+    private Path target() throws IOException {
+        return Files.exists(file) ? file.toRealPath() : file.toAbsolutePath();
+    }
+
+    private Path directory() throws IOException {
+        return Objects.requireNonNull(target().getParent());
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // Both methods keep the kind of a spec.
+    public <S extends ClusterSpec> S protect(S spec) {
+        List<String> recipients =
+                Stream.concat(
+                                spec.backup().recipients().stream(),
+                                Stream.of(keys.backupRecipient()))
+                        .distinct()
+                        .toList();
+        return (S) spec.withRecipients(recipients).withEscrow(List.of(keys.escrowRecipient()));
+    }
+
+    @Override
+    public boolean isGiven() {
+        return true;
+    }
+
+    @Override
+    public List<String> trusted() {
+        return foreign ? List.of(earlier.orElseThrow().fingerprint()) : List.of();
+    }
+
+    @Override
+    public Optional<StoreAddress> store() {
+        return earlier.filter(_ -> foreign).map(RecoveryKit::store);
+    }
+
+    @Override
+    public <T> T around(ClusterSpec desired, Change<T> change)
+            throws IOException, InterruptedException {
+        StoreAddress store = Stores.complete(clusters.managerState().storeOf(desired));
+        if (store.directory().isPresent()) {
+            requireOutside(store.directory().get(), "the backup store");
+        }
+        // An earlier kit is written too, so that a read-only file stops the command now.
+        write(earlier.isPresent() ? earlier.get() : kit("", store), desired);
+        T result;
+        try {
+            result = change.run();
+        } catch (IOException | InterruptedException | RuntimeException failed) {
+            completeAfter(failed);
+            throw failed;
+        }
+        complete();
+        return result;
+    }
+
+    private void completeAfter(Exception failed) {
+        // An interrupted thread cannot write to a file channel.
+        boolean interrupted = Thread.interrupted();
+        try {
+            complete();
+        } catch (IOException | RuntimeException unwritten) {
+            failed.addSuppressed(unwritten);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /// Gives the kit the signing key and the store in force, if the cluster now encrypts for it.
+    private void complete() throws IOException {
+        ManagerState manager = clusters.managerState();
+        Optional<StoredClusterState> state = manager.cluster(cluster);
+        if (state.isEmpty() || state.get().record().state() == ClusterRecord.State.DESTROYED) {
+            return;
+        }
+        ClusterSpec spec = manager.spec(state.get());
+        VerifyingKey key = state.get().openPki().signer().verifyingKey();
+        boolean continued =
+                key.andPredecessors().stream()
+                        .map(VerifyingKey::fingerprint)
+                        .anyMatch(trusted()::contains);
+        if (!protect(spec).equals(spec) || (foreign && !continued)) {
+            return;
+        }
+        RecoveryKit kit = kit(key.fingerprint(), Stores.complete(manager.storeOf(spec)));
+        try {
+            write(kit, spec);
+        } catch (OperatorException unwritten) {
+            throw unwritten
+                    .withUnchanged(
+                            "The cluster's settings are stored, but the kit lacks its signing key.")
+                    .withRemedy(
+                            RecoveryKits.issue(cluster, file.toString())
+                                    .comment("once the file is writable"));
+        }
+        KitRecord.file(state.get()).write(KitRecord.of(kit));
+        written = Optional.of(kit);
+    }
+
+    private RecoveryKit kit(String fingerprint, StoreAddress store) throws IOException {
+        String ca =
+                store.caFile().isPresent()
+                        ? Files.readString(store.caFile().get(), StandardCharsets.ISO_8859_1)
+                        : "";
+        return new RecoveryKit(cluster, fingerprint, store, ca, keys);
+    }
+
+    private void write(RecoveryKit kit, ClusterSpec spec) throws IOException {
+        // The file may have changed during a prompt.
+        Optional<RecoveryKit> present = existing();
+        if (present.isPresent() && !present.get().keys().equals(keys)) {
+            throw occupied("another command has written a kit there");
+        }
+        String name = Objects.requireNonNull(file.getFileName()).toString();
+        byte[] content = KitText.of(kit, spec, name).getBytes(StandardCharsets.UTF_8);
+        try {
+            if (present.isPresent()) {
+                DurableFiles.replace(target(), content);
+            } else {
+                create(content);
+            }
+        } catch (IOException failed) {
+            throw unwritable(ErrorText.of(failed));
+        }
+    }
+
+    /// Creates the file whole or not at all, and fails if it exists.
+    private void create(byte[] content) throws IOException {
+        Path partial = directory().resolve("." + UUID.randomUUID() + ".partial");
+        try {
+            DurableFiles.replace(partial, content);
+            Files.move(partial, file);
+            DurableFiles.syncParent(file);
+        } finally {
+            Files.deleteIfExists(partial);
+        }
+    }
+
+    @Override
+    public void report(NoticeListener notices) {
+        if (written.isEmpty()) {
+            notices.note(
+                    "Kit        %s (%s)"
+                            .formatted(file, exists() ? "existing; keeps its keys" : "new"));
+            return;
+        }
+        RecoveryKit kit = written.get();
+        notices.note(
+                "Recovery kit %s %s. It gives full control of the cluster: move it off this machine."
+                        .formatted(file, exists() ? "updated" : "written"));
+        if (earlier.filter(old -> old.isComplete() && !old.lines().equals(kit.lines()))
+                .isPresent()) {
+            notices.note("Earlier copies of the kit are outdated. Replace them with this file.");
+        }
+    }
+
+    @Override
+    public void reportNewRecipients(ClusterSpec given, NoticeListener notices) {
+        ClusterSpec stored = protect(given);
+        if (written.isEmpty() || stored.equals(given)) {
+            return;
+        }
+        notices.note("If you keep the spec in a file, add these lines under spec.backup:");
+        notices.note(
+                "  encryption: {recipients: [%s]}"
+                        .formatted(String.join(", ", stored.backup().recipients())));
+        notices.note(
+                "  escrow: {recipients: [%s]}"
+                        .formatted(String.join(", ", stored.backup().escrow())));
+    }
+
+    @Override
+    public List<String> arguments() {
+        return List.of("--recovery-kit", file.toString());
+    }
+}

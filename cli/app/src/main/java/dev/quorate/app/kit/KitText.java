@@ -1,0 +1,124 @@
+package dev.quorate.app.kit;
+
+import dev.quorate.Remedy;
+import dev.quorate.ShellText;
+import dev.quorate.Subcommand;
+import dev.quorate.Text;
+import dev.quorate.backup.repository.Stores;
+import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.SshTarget;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Composes the file of a kit: instructions for an operator who has nothing else, and then the
+/// content.
+final class KitText {
+    private final List<String> comments = new ArrayList<>();
+    private final RecoveryKit kit;
+    private final ClusterSpec spec;
+    private final String file;
+
+    private KitText(RecoveryKit kit, ClusterSpec spec, String file) {
+        this.kit = kit;
+        this.spec = spec;
+        this.file = file;
+    }
+
+    /// @param file the name with which the commands refer to the kit
+    static String of(RecoveryKit kit, ClusterSpec spec, String file) {
+        var text = new KitText(kit, spec, file);
+        text.addIntroduction();
+        text.addMissingParts();
+        text.addCommands();
+        text.comments.add("Quorate reads the remaining lines. Do not edit them.");
+        var lines = new ArrayList<String>();
+        text.comments.forEach(line -> lines.add(("# " + Text.printable(line)).strip()));
+        lines.addAll(kit.lines());
+        return String.join("\n", lines) + "\n";
+    }
+
+    private void addIntroduction() {
+        comments.add("Quorate recovery kit for the etcd cluster \"%s\"".formatted(kit.cluster()));
+        comments.add("");
+        comments.add(
+                "This file opens the backups, and gives full control of the cluster. Keep it away"
+                        + " from");
+        comments.add("the manager and the cluster, for example in a password manager.");
+        comments.add("");
+    }
+
+    private void addMissingParts() {
+        comments.add("A recovery also needs the following, which this file lacks:");
+        comments.add("  - " + storeAccess(kit.store()));
+        List<SshTarget> servers =
+                spec.accessibleHosts().stream().flatMap(host -> host.ssh().stream()).toList();
+        if (!servers.isEmpty()) {
+            List<String> keys =
+                    servers.stream()
+                            .flatMap(server -> server.identityFile().stream())
+                            .map(Path::toString)
+                            .distinct()
+                            .toList();
+            String place = keys.isEmpty() ? "" : ", in " + String.join(" and ", keys);
+            comments.add("  - The SSH key for %s%s".formatted(SshTarget.list(servers), place));
+        }
+        if (spec instanceof AdoptedSpec adopted && adopted.access().login().isPresent()) {
+            comments.add(
+                    "  - The password of the etcd user " + adopted.access().login().get().user());
+        }
+        comments.add("");
+    }
+
+    private static String storeAccess(StoreAddress store) {
+        if (store.directory().isPresent()) {
+            return "The store: the directory " + store.directory().get();
+        }
+        return "Access to the store %s: %s"
+                .formatted(store, Stores.prerequisites(store).getFirst());
+    }
+
+    private void addCommands() {
+        String name = kit.cluster();
+        add("Test this kit, on any machine:", withKit(Subcommand.DR_DRILL.run()));
+        add(
+                "If the manager is lost, continue on a new machine:",
+                withKit(Subcommand.DR_RECOVER_MANAGER.run())
+                        .then(withKit(Subcommand.DAEMON_INSTALL.run())));
+        add("If quorum is lost, on the manager:", withKit(Subcommand.DR_RECOVER_QUORUM.on(name)));
+        add(
+                "If data was deleted or damaged, go back to an earlier time, on the manager:",
+                withKit(Subcommand.RESTORE_RUN.on(name).with("--to-time", "TIME", "--in-place")));
+        Remedy toFile =
+                withKit(
+                        Subcommand.RESTORE_RUN
+                                .on(name)
+                                .with("--latest", "--to-file", name + ".db"));
+        add("To get the latest data as a snapshot file, on any machine:", toFile);
+        Optional<StoreAddress> secondary = spec.backup().secondary();
+        if (secondary.isPresent()) {
+            add(
+                    "If the store is lost, read the secondary store:",
+                    toFile.withAll(Stores.complete(secondary.get()).arguments()));
+        }
+        add(
+                "Without Quorate, decrypt a snapshot from the store:",
+                Remedy.shell(
+                        "age -d -i %s data.zst.age | zstd -d > snapshot.db"
+                                .formatted(ShellText.quoted(file))));
+    }
+
+    private Remedy withKit(Remedy command) {
+        return command.with("--recovery-kit", file);
+    }
+
+    private void add(String purpose, Remedy commands) {
+        comments.add(purpose);
+        commands.lines().forEach(line -> comments.add("  " + line));
+        comments.add("");
+    }
+}

@@ -1,0 +1,65 @@
+package dev.quorate.app.kit;
+
+import dev.quorate.NoticeListener;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/// What a command does to the recovery kit that it was given. It comes from [RecoveryKits].
+public interface KitUpdate {
+    /// The update of a command without a kit. It changes nothing.
+    KitUpdate NONE = new KitUpdate() {};
+
+    /// The part of a command that stores the spec or replaces the signing key.
+    interface Change<T> {
+        T run() throws IOException, InterruptedException;
+    }
+
+    default boolean isGiven() {
+        return false;
+    }
+
+    /// Returns the spec with the kit's recipients added for the backups and the escrow.
+    default <S extends ClusterSpec> S protect(S spec) {
+        return spec;
+    }
+
+    /// Returns the kit's fingerprint if this state lacks that key. The kit then stands for
+    /// `--trust`.
+    default List<String> trusted() {
+        return List.of();
+    }
+
+    /// Fails if this state lacks the kit's key, for a command that takes nothing over.
+    default void requireOwn() {}
+
+    /// Returns the kit's store if this state lacks its key. The kit then stands for `--store`.
+    default Optional<StoreAddress> store() throws IOException {
+        return Optional.empty();
+    }
+
+    /// Runs a change. Before it, the identities are synced to the kit, because the change may
+    /// encrypt for them. After it, even after a failure, the kit gets the signing key and the store
+    /// that are then in force.
+    ///
+    /// @param desired the spec that the change stores
+    default <T> T around(ClusterSpec desired, Change<T> change)
+            throws IOException, InterruptedException {
+        return change.run();
+    }
+
+    /// Says what was written or, before [#around], what would be.
+    default void report(NoticeListener notices) {}
+
+    /// Names the recipients that the operator's own copy of the spec lacks, once the kit is
+    /// written.
+    default void reportNewRecipients(ClusterSpec given, NoticeListener notices) {}
+
+    /// Returns the option that names the kit, for suggested commands; empty without a kit.
+    default List<String> arguments() {
+        return List.of();
+    }
+}
