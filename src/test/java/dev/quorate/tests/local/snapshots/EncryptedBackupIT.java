@@ -47,6 +47,28 @@ class EncryptedBackupIT {
     }
 
     @Test
+    void ageAcceptsTheRecoveryKitAsAnIdentityFile() throws Exception {
+        Path kit = directory.resolve("plain.kit");
+        quorate.succeed(
+                "cluster", "apply", "-c", "encrypted", "--recovery-kit", kit.toString(), "--yes");
+        var backup = quorate.run("backup", "now", "-c", "encrypted", "-o", "json").expect(0).json();
+        var folder = Path.of(backup.path("location").asString().substring("file://".length()));
+
+        assertThat(
+                        tool(
+                                "age -d -i '%s' '%s' | zstd -d | sha256sum"
+                                        .formatted(kit, folder.resolve("data.zst.age"))))
+                .startsWith(backup.path("sha256").asString());
+        assertThat(
+                        tool(
+                                "age -d -i '%s' '%s' | tar t"
+                                        .formatted(
+                                                kit,
+                                                folder.resolve("../../../escrow.age").normalize())))
+                .contains("pki/signer/key.pem");
+    }
+
+    @Test
     void ageDecryptsBackupAndRestoreRequiresIdentity() throws Exception {
         var backup = quorate.run("backup", "now", "-c", "encrypted", "-o", "json").expect(0).json();
         var folder = Path.of(backup.path("location").asString().substring("file://".length()));

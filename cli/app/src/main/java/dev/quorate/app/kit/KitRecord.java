@@ -40,7 +40,8 @@ public record KitRecord(
     }
 
     static StateRecord<KitRecord> file(StoredClusterState state) {
-        return state.record(StoredClusterState.RECOVERY_KIT, KitRecord.class);
+        return new StateRecord<>(
+                state.store(), state.key(StoredClusterState.RECOVERY_KIT), KitRecord.class);
     }
 
     /// Returns why the kit does not recover the cluster's next backup, as a clause, or empty if it

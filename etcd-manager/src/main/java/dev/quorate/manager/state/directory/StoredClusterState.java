@@ -55,7 +55,7 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
     public static final String MANAGER = "manager.json";
 
     /// The public facts of the cluster's recovery kit.
-    public static final String RECOVERY_KIT = "recovery-kit.json";
+    public static final String RECOVERY_KIT = "records/recovery-kit.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredClusterState.class);
     static final String SPEC = "cluster.yaml";

@@ -1,0 +1,87 @@
+package dev.quorate.app.kit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.quorate.OperatorException;
+import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.manager.spec.value.S3Options;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+class RecoveryKitTest {
+    private static final String CA =
+            "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
+    private static final StoreAddress STORE =
+            S3Options.parse(
+                            Optional.of("https://127.0.0.1:9000"),
+                            Optional.of("eu-north-1"),
+                            true,
+                            Optional.of("/etc/my store/ca.pem"))
+                    .with(
+                            Optional.of("backup"),
+                            Optional.of("alias/etcd"),
+                            Optional.of("STANDARD_IA"))
+                    .withSse(Optional.of("aws:kms"))
+                    .address("s3://bucket/site-a");
+
+    private final RecoveryKit.Keys keys = RecoveryKit.Keys.generate();
+    private final List<String> lines =
+            new RecoveryKit("shop", "SHA256:abc", STORE, CA, keys).lines();
+
+    @TempDir private Path directory;
+
+    private Path file(String content) throws IOException {
+        return Files.writeString(directory.resolve("shop.kit"), content);
+    }
+
+    @Test
+    void keepsEverySettingAndAnAppendedIdentityThroughWindowsLineEnds() throws IOException {
+        String appended = AgeIdentities.generate();
+
+        RecoveryKit kit = RecoveryKit.read(file(String.join("\r\n", lines) + "\r\n" + appended));
+
+        assertThat(kit.cluster()).isEqualTo("shop");
+        assertThat(kit.fingerprint()).isEqualTo("SHA256:abc");
+        assertThat(kit.store()).isEqualTo(STORE);
+        assertThat(kit.storeCa()).contains(CA);
+        assertThat(kit.lines()).containsAll(lines).endsWith(appended);
+    }
+
+    @Test
+    void backupIdentitiesDoNotOpenTheEscrow() throws IOException {
+        RecoveryKit kit = RecoveryKit.read(file(String.join("\n", lines)));
+
+        assertThat(AgeIdentities.read(file(kit.backupIdentities())).recipients().texts())
+                .containsExactly(keys.backupRecipient());
+    }
+
+    @Test
+    void damagedKitIsRefusedWithoutRepeatingASecret() throws IOException {
+        String text = String.join("\n", lines);
+        List<String> damaged =
+                List.of(
+                        text.replace("\nAGE-SECRET", " AGE-SECRET"),
+                        text.replace("\n", " "),
+                        text.substring(0, text.length() - 1),
+                        text.replace("# store: ", "store: "),
+                        text.replace("kit-format: 1", "kit-format: 2"),
+                        text.replace("# fingerprint: SHA256:abc", ""));
+
+        for (String content : damaged) {
+            Path file = file(content);
+            assertThatThrownBy(() -> RecoveryKit.read(file))
+                    .isInstanceOf(OperatorException.class)
+                    .hasMessageContaining("shop.kit")
+                    .hasMessageNotContaining("AGE-SECRET");
+        }
+    }
+}

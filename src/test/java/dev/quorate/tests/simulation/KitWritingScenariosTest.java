@@ -1,0 +1,286 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.app.kit.RecoveryKit;
+import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.value.StoreAddress;
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.tests.local.gameday.Manager;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// Checks on the model which commands write a recovery kit, and what they say about it.
+class KitWritingScenariosTest {
+    private static final String OUTDATED = "the recovery kit of cluster \"prod\" is outdated";
+    private static final String ROTATE = "certs rotate-signing-key --wait";
+
+    private static Path kit(Deployment deployment) {
+        return deployment.root.resolve("safe.kit");
+    }
+
+    private static Path issue(Story story) throws Exception {
+        story.run("cluster apply --recovery-kit " + kit(story.deployment)).expect(0);
+        return kit(story.deployment);
+    }
+
+    private static StoredClusterState state(Deployment deployment) {
+        return new StoredClusterState(deployment.home().resolve("clusters/prod"));
+    }
+
+    private static ClusterSpec spec(Deployment deployment) throws IOException {
+        return ManagerState.open(deployment.home()).spec(state(deployment));
+    }
+
+    private static String fingerprint(Deployment deployment) throws IOException {
+        return state(deployment).openPki().signer().verifyingKey().fingerprint();
+    }
+
+    private static List<String> secrets(Path kit) throws IOException {
+        return Files.readAllLines(kit).stream()
+                .filter(line -> line.startsWith("AGE-SECRET-KEY-"))
+                .toList();
+    }
+
+    private static List<String> recipients(Path kit) throws IOException {
+        return RecoveryKit.read(kit).identities().recipients().texts();
+    }
+
+    private static List<Path> filesWith(Path root, String text) throws IOException {
+        var found = new ArrayList<Path>();
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                if (Files.readString(file, StandardCharsets.ISO_8859_1).contains(text)) {
+                    found.add(file);
+                }
+            }
+        }
+        return found;
+    }
+
+    private static Path specWithNewStore(Story story) throws IOException {
+        Path store = Files.createDirectory(story.deployment.root.resolve("new-store"));
+        return story.spec(stored -> stored.withStore(new StoreAddress.Directory(store)));
+    }
+
+    @Test
+    void existingClusterKeepsItsRecipientsAndNeitherThePathNorASecret() throws IOException {
+        Story.play(story -> {
+            Deployment deployment = story.deployment;
+            ClusterSpec before = spec(deployment);
+            story.run("cluster apply --dry-run --recovery-kit " + kit(deployment)).expect(0);
+            assertThat(kit(deployment)).doesNotExist();
+
+            Path kit = issue(story);
+            story.backUp();
+
+            ClusterSpec after = spec(deployment);
+            assertThat(after.backup().recipients())
+                    .containsAll(before.backup().recipients())
+                    .endsWith(recipients(kit).getFirst());
+            assertThat(after.backup().escrow())
+                    .containsAll(before.backup().escrow())
+                    .endsWith(recipients(kit).getLast());
+            assertThat(Files.getPosixFilePermissions(kit))
+                    .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+            assertThat(RecoveryKit.read(kit).fingerprint()).isEqualTo(fingerprint(deployment));
+            assertThat(deployment.manager.transcript())
+                    .contains("move it off this machine")
+                    .doesNotContain(secrets(kit));
+            for (String text :
+                    Stream.concat(secrets(kit).stream(), Stream.of("safe.kit")).toList()) {
+                assertThat(filesWith(deployment.home(), text)).isEmpty();
+                assertThat(filesWith(deployment.store(), text)).isEmpty();
+            }
+        });
+    }
+
+    @Test
+    void otherFilesAreNeverOverwritten() throws IOException {
+        Story.play(story -> {
+            String own = Files.readString(issue(story));
+            ClusterSpec before = spec(story.deployment);
+            List<String> others =
+                    List.of(
+                            "",
+                            "notes\n",
+                            secrets(kit(story.deployment)).getFirst() + "\n",
+                            own.replace("# cluster: prod", "# cluster: test"),
+                            own.replace(fingerprint(story.deployment), "SHA256:" + "A".repeat(43)),
+                            own.replace(secrets(kit(story.deployment)).getLast(), ""));
+
+            for (String content : others) {
+                Path file = Files.writeString(story.deployment.root.resolve("other"), content);
+                story.run("cluster apply --recovery-kit " + file).expect(2);
+                story.run(ROTATE + " --recovery-kit " + file).expect(2);
+                assertThat(file).hasContent(content);
+            }
+            story.run(ROTATE + " --recovery-kit " + story.deployment.root.resolve("mistyped"))
+                    .expect(2);
+            story.run("cluster apply --recovery-kit " + story.deployment.store().resolve("a.kit"))
+                    .expect(2);
+            story.run("cluster apply --recovery-kit " + story.deployment.home().resolve("a.kit"))
+                    .expect(2);
+
+            assertThat(spec(story.deployment)).isEqualTo(before);
+            assertThat(kit(story.deployment)).hasContent(own);
+        });
+    }
+
+    @Test
+    void fileThatAppearsDuringThePromptStopsTheCommandBeforeAnythingIsEncryptedForIt()
+            throws IOException {
+        Story.play(story -> {
+            ClusterSpec before = spec(story.deployment);
+            story.deployment.manager.atEachStep((_, prompt) -> {
+                if (prompt) {
+                    Files.writeString(kit(story.deployment), "notes");
+                }
+            });
+
+            story.run("cluster apply --recovery-kit " + kit(story.deployment)).expect(2);
+
+            assertThat(kit(story.deployment)).hasContent("notes");
+            assertThat(spec(story.deployment)).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void killedCreationResumesWithTheSameKit() throws IOException {
+        Story.play(story -> {
+            Deployment deployment = story.deployment;
+            Path destroyed = issue(story);
+            String create =
+                    "cluster create -f %s --recovery-kit ".formatted(specWithNewStore(story));
+            story.run("cluster destroy --confirm prod").expect(0);
+            assertThat(story.run(create + destroyed).expect(2).err())
+                    .contains("another cluster named \"prod\"");
+            // Unlike a real host, the model keeps the destroyed cluster's fencing token.
+            IntStream.rangeClosed(1, spec(deployment).hosts().size())
+                    .forEach(host -> deployment.wipe(host, true));
+            Path kit = deployment.root.resolve("second.kit");
+            var synced = new ArrayList<String>();
+            deployment.manager.atEachStep((program, _) -> {
+                if (state(deployment).journal().hasSteps()
+                        && spec(deployment).backup().escrow().size() == 3) {
+                    synced.addAll(secrets(kit));
+                    program.kill();
+                }
+            });
+            story.run(create + kit).expect(Manager.KILLED);
+            deployment.manager.atEachStep((_, _) -> {});
+
+            story.run(create + kit).expect(0);
+
+            assertThat(secrets(kit)).hasSize(2).isEqualTo(synced);
+            assertThat(RecoveryKit.read(kit).fingerprint()).isEqualTo(fingerprint(deployment));
+            assertThat(spec(deployment).backup().escrow()).contains(recipients(kit).getLast());
+        });
+    }
+
+    @Test
+    void rotationWritesTheNewFingerprintWithTheOldIdentities() throws IOException {
+        Story.play(story -> {
+            Path kit = issue(story);
+            List<String> secrets = secrets(kit);
+            String old = fingerprint(story.deployment);
+
+            assertThat(story.run(ROTATE + " --recovery-kit " + kit).expect(0).err())
+                    .contains("Earlier copies of the kit are outdated")
+                    .doesNotContain(OUTDATED, "unsafe");
+
+            assertThat(secrets(kit)).isEqualTo(secrets);
+            assertThat(RecoveryKit.read(kit).fingerprint())
+                    .isEqualTo(fingerprint(story.deployment))
+                    .isNotEqualTo(old);
+        });
+    }
+
+    @Test
+    void eachCommandThatOutdatesTheKitSaysSoOnce() throws IOException {
+        Story.play(story -> {
+            Path withoutKit =
+                    Files.move(
+                            story.spec(stored -> stored),
+                            story.deployment.root.resolve("git.yaml"));
+            Path kit = issue(story);
+            List<String> secrets = secrets(kit);
+
+            assertThat(story.run(ROTATE).expect(0).err())
+                    .contains(OUTDATED + ": the signing key is now");
+            assertThat(story.run("cluster apply").expect(0).err()).doesNotContain(OUTDATED);
+            assertThat(story.run("cluster apply --confirm prod -f " + withoutKit).expect(0).err())
+                    .contains(OUTDATED, "new backups are not encrypted for it");
+            issue(story);
+            assertThat(
+                            story.run("cluster apply --confirm prod -f " + specWithNewStore(story))
+                                    .expect(0)
+                                    .err())
+                    .contains(
+                            OUTDATED + ": the backup store is now",
+                            "quorate cluster apply -c prod --recovery-kit");
+            issue(story);
+
+            assertThat(secrets(kit)).isEqualTo(secrets);
+            assertThat(RecoveryKit.read(kit).store().toString()).endsWith("/new-store");
+            assertThat(RecoveryKit.read(kit).fingerprint())
+                    .isEqualTo(fingerprint(story.deployment));
+        });
+    }
+
+    @Test
+    void recoveredManagerKnowsOfTheKitAndCallsItUnsafeAfterALeak() throws IOException {
+        Story.play(story -> {
+            Path kit = issue(story);
+            story.backUp();
+            String recover =
+                    "dr recover-manager --store file://%s --identity %s --trust %s"
+                            .formatted(
+                                    story.deployment.store(), kit, fingerprint(story.deployment));
+            story.deployment.manager.loseState();
+            story.run(recover).expect(0);
+
+            assertThat(story.run(ROTATE + " --leaked-since now-1s").err())
+                    .containsIgnoringWhitespaces(
+                            "every earlier recovery kit of this cluster is unsafe")
+                    .contains(OUTDATED);
+        });
+    }
+
+    @Test
+    void adoptionWithTheKitTakesOverOnlyIfTheStateLacksItsKey() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path kit = kit(story.deployment);
+                    String adopt = "cluster adopt --recovery-kit " + kit;
+                    story.run("cluster take-over").expect(0);
+                    story.run("cluster apply --recovery-kit " + kit).expect(0);
+                    String first = fingerprint(story.deployment);
+                    List<String> secrets = secrets(kit);
+                    assertThat(story.run(adopt).expect(0).err()).doesNotContain("Endorse");
+                    assertThat(fingerprint(story.deployment)).isEqualTo(first);
+                    story.manager.loseState();
+
+                    assertThat(story.run(adopt).expect(0).err())
+                            .contains("Endorse", "Earlier copies of the kit are outdated");
+
+                    assertThat(secrets(kit)).isEqualTo(secrets);
+                    assertThat(RecoveryKit.read(kit).fingerprint())
+                            .isEqualTo(fingerprint(story.deployment))
+                            .isNotEqualTo(first);
+                });
+    }
+}
