@@ -284,7 +284,7 @@ class ArchitectureTest {
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.
-                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow KitFile KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups
+                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups
                     # URI finds no host in some names that etcdctl accepts. Use Urls for the URLs of etcd and S3.
                     URI.getHost: Urls Download KubeconfigReader ListenAddress
                     # One class decides whether a signature is trusted.
@@ -292,7 +292,7 @@ class ArchitectureTest {
                     # Only takeovers in format 1 and the local spool need no endorsement.
                     (Signing|Verifying)Key.succeeding: ClusterPki SigningKey Spool Successions
                     # Only SettingsGate stores a spec or creates settings for upload. The others print or compare a spec, or change other files.
-                    SpecWriter.yaml: InheritedSettings Relocation Runbook SettingsGate SettingsInForce SpecDiff SpecLoader
+                    SpecWriter.yaml: InheritedSettings Relocation Runbook ServerSpec SettingsGate SettingsInForce SpecDiff SpecLoader
                     (File|Etcd)?StateStore.changeFiles: ChainKeys ControlPlaneRebuild EscrowArchive HostTrust ManagerRecovery SettingsGate StateContent StoredClusterState
                     Released.<init>: SettingsGate
                     (StoreClaims.publish|Escrow.update): BackupRepository

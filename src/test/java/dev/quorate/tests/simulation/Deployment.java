@@ -109,12 +109,45 @@ final class Deployment implements Site, AutoCloseable {
     /// @param yaml changes the spec, for both the model and Quorate
     Deployment(long seed, UnaryOperator<HostSpec> hosts, UnaryOperator<String> yaml)
             throws IOException {
-        this.yaml = yaml;
+        this(seed, fastestDirectory(), (_, host) -> hosts.apply(host), yaml);
+    }
+
+    /// Returns a deployment with the hosts that `cluster create --local` chooses.
+    static Deployment forLocalOption() throws IOException {
+        // A data directory must not be below /dev.
+        return new Deployment(1, "/tmp", Deployment::asChosenLocally, UnaryOperator.identity());
+    }
+
+    private static String fastestDirectory() {
         Path memory = Path.of("/dev/shm");
         boolean fits =
                 Files.isWritable(memory) && memory.toFile().getUsableSpace() > MEMORY_BYTES_MIN;
+        return fits ? memory.toString() : "/tmp";
+    }
+
+    private static HostSpec asChosenLocally(Path root, HostSpec host) {
+        String name = host.name().replace("h", "local-");
+        return new HostSpec(
+                name,
+                host.address(),
+                "",
+                true,
+                host.clientPort() + 100,
+                host.peerPort() + 100,
+                root.resolve("home/data/prod").resolve(name));
+    }
+
+    /// @param hosts also receives [#root]
+    private Deployment(
+            long seed,
+            String parent,
+            BiFunction<Path, HostSpec, HostSpec> hosts,
+            UnaryOperator<String> yaml)
+            throws IOException {
+        this.yaml = yaml;
+
         // The length of the path decides where the output is wrapped.
-        String unique = (fits ? memory : "/tmp") + "/q" + UUID.randomUUID();
+        String unique = parent + "/q" + UUID.randomUUID();
         root =
                 Files.createDirectory(
                         Path.of(unique.substring(0, SHOWN_ROOT.length())),
@@ -122,7 +155,13 @@ final class Deployment implements Site, AutoCloseable {
         random = new SplittableRandom(seed);
         ManagedSpec spec =
                 (ManagedSpec) new SpecReader(store()).readStored("spec", spec()).orThrow();
-        site = new ModelSite(seed, spec.withHosts(spec.hosts().stream().map(hosts).toList()));
+        site =
+                new ModelSite(
+                        seed,
+                        spec.withHosts(
+                                spec.hosts().stream()
+                                        .map(host -> hosts.apply(root, host))
+                                        .toList()));
         version = spec.version();
         tls = new ModelTls(site);
         storeAudit = new StoreAudit(site);

@@ -211,7 +211,11 @@ final class ModelPorts {
         @Override
         public Set<String> flags(EtcdVersion version, ProgressListener progress) {
             if (version.minor() >= 6) {
-                return Set.of("max-txn-ops", "auto-compaction-retention", "feature-gates");
+                return Set.of(
+                        "max-txn-ops",
+                        "auto-compaction-mode",
+                        "auto-compaction-retention",
+                        "feature-gates");
             }
             return Set.of("max-txn-ops", "auto-compaction-retention");
         }

@@ -1,13 +1,11 @@
 package dev.quorate.cli.cluster;
 
-import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
 import dev.quorate.app.adoption.AdoptedSpecService;
 import dev.quorate.app.adoption.AdoptionOutcome;
 import dev.quorate.app.adoption.AdoptionPlanner;
-import dev.quorate.app.adoption.AdoptionService.Adopted;
 import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.RepairOptIn;
 import dev.quorate.app.kit.KitUpdate;
@@ -15,13 +13,11 @@ import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.EndorsementView;
 import dev.quorate.cli.command.PlanView;
-import dev.quorate.cli.command.ReadinessView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.cli.output.Format;
 import dev.quorate.manager.control.AdoptedCluster;
-import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -104,24 +100,15 @@ record AdoptionFlow(
                                                 change.lockTimeout(),
                                                 caller.confirming(confirmed),
                                                 terminal));
-        terminal.print(adopted, format, this::print);
+        var view = new FirstBackupView(services, terminal, spec.name(), adopted.first(), kit);
+        terminal.print(adopted, format, _ -> view.print("adopted"));
         kit.report(terminal);
         if (plan.endorsement().isPresent() && !kit.isGiven() && !spec.backup().escrow().isEmpty()) {
             // This state has no record of the earlier manager's kit.
             terminal.warning("a recovery kit with the earlier fingerprint is now outdated");
             terminal.next(RecoveryKits.refresh(spec.name()));
         }
-        String purpose = "starts scheduled snapshots and continuous archiving";
-        Remedy next =
-                adopted.daemonRunning()
-                        ? Subcommand.CLUSTER_STATUS.on(spec.name())
-                        : Subcommand.DAEMON_INSTALL
-                                .run()
-                                .withAll(kit.arguments())
-                                .comment(purpose)
-                                .inContainer(Subcommand.DAEMON_RUN.run().comment(purpose));
-        terminal.next(next.then(checkRestore(spec.name())));
-        return adopted.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+        return view.finish();
     }
 
     private SettingsConfirmation confirm(
@@ -152,41 +139,6 @@ record AdoptionFlow(
 
     private AdoptedSpecService specs() {
         return services.adoptedSpecs();
-    }
-
-    /// Returns the steps that an in-place restore still needs.
-    private Remedy checkRestore(String name) throws IOException, InterruptedException {
-        try (Cluster cluster = services.clusters().open(name)) {
-            return ReadinessView.print(
-                    services.readiness().checkLatest(cluster, terminal), terminal);
-        }
-    }
-
-    private void print(Adopted adopted) {
-        var backup = adopted.backup();
-        terminal.data(
-                "Cluster \"%s\" adopted: backup %s at revision %d (verified: %s)"
-                        .formatted(
-                                adopted.summary().name(),
-                                backup.id(),
-                                backup.origin().revision(),
-                                backup.verification().level()));
-        backup.suspicions().forEach(reason -> terminal.warning("the backup is suspect: " + reason));
-        terminal.next(backup.source().acceptKeyCount());
-        terminal.data("Signing key: " + adopted.signer());
-        if (kit.isGiven()) {
-            return;
-        }
-        if (!adopted.earlierSigners().isEmpty()) {
-            terminal.data(
-                    "Save the new fingerprint. It also covers the earlier backups, and replaces "
-                            + String.join(", ", adopted.earlierSigners()));
-        }
-        terminal.data("");
-        adopted.restoreCommand().lines().forEach(terminal::data);
-        if (!adopted.recoveryCommand().equals(adopted.restoreCommand())) {
-            adopted.recoveryCommand().lines().forEach(terminal::data);
-        }
     }
 
     /// Checks a changed spec and, unless this is a dry run, stores it.

@@ -57,7 +57,8 @@ import java.util.stream.Stream;
                 + " verifies a first backup. The daemon then takes hourly snapshots and archives"
                 + " every change. Quorate writes nothing to the cluster, and changes its members"
                 + " only by command or with --repair.",
-            "The name has up to 57 lowercase letters, digits and hyphens.",
+            "--ssh finds the endpoints and certificates on the nodes, and records the nodes as"
+                    + " hosts. The name has up to 57 lowercase letters, digits and hyphens.",
             "If the store has backups from a manager that was lost, their --recovery-kit, or"
                     + " --trust with their fingerprint, continues them under a new signing key.",
             "With -f and --signing-key, the command registers the cluster of `daemon run --spec` on"

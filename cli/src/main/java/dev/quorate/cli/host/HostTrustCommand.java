@@ -1,16 +1,11 @@
 package dev.quorate.cli.host;
 
-import dev.quorate.Subcommand;
-import dev.quorate.Text;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.ChangeCommand;
-import dev.quorate.cli.option.ConnectionOptions;
+import dev.quorate.cli.option.SshOptions;
 import dev.quorate.cli.output.ExitCode;
-import dev.quorate.cli.output.Table;
-import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.SshTarget;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -19,7 +14,6 @@ import picocli.CommandLine.Option;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /// Implements `quorate host trust`.
@@ -50,7 +44,9 @@ public final class HostTrustCommand extends ChangeCommand {
             names = "--ssh",
             paramLabel = "USER@HOST",
             split = ",",
-            description = "Instead of a spec: the nodes to use with cluster adopt --ssh.")
+            description =
+                    "Instead of a spec: the servers to use with --ssh of cluster create or cluster"
+                            + " adopt.")
     private List<String> ssh = List.of();
 
     private HostTrust trust() throws IOException {
@@ -61,46 +57,20 @@ public final class HostTrustCommand extends ChangeCommand {
         if (source.given()) {
             throw usageError("--ssh cannot be used with -c or -f");
         }
-        var targets = ConnectionOptions.sshTargets(ssh, Optional.empty(), spec.commandLine());
-        var hosts =
-                targets.stream()
-                        .map(target ->
-                                ExternalSpec.host(
-                                        target.host(), target.host(), Optional.of(target)))
-                        .toList();
-        return new HostTrust(
-                clusters(), hosts, Subcommand.HOST_TRUST.with("--ssh", SshTarget.list(targets)));
+        return HostTrust.of(
+                clusters(), SshOptions.parse(ssh, Optional.empty(), spec.commandLine()));
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
         var trust = trust();
+        var prompt = new HostKeyPrompt(terminal, change, trust);
         var items = trust.scan(replace);
-        var table = new Table("HOST", "STATUS", "TYPE", "FINGERPRINT");
-        items.forEach(item ->
-                table.row(
-                        item.host(),
-                        item.status().name().toLowerCase(Locale.ROOT),
-                        item.type().orElse(""),
-                        item.fingerprint().orElse("")));
-        table.lines().forEach(output.format.document() ? terminal::note : terminal::data);
-        var pending = HostTrust.pending(items);
-        var keys = Text.count(pending.size(), "host key");
-        var records = !pending.isEmpty() && !change.dryRun;
-        if (records) {
-            terminal.confirm(change, "Trust " + keys);
-        }
-        var files =
-                String.join(", ", pending.stream().map(HostTrust.Item::file).distinct().toList());
-        terminal.print(
-                records ? trust.record(items) : items,
-                output.format,
-                _ ->
-                        terminal.data(
-                                records
-                                        ? "Recorded %s in %s".formatted(keys, files)
-                                        : "Nothing was changed."));
+        HostKeyPrompt.table(items)
+                .forEach(output.format.document() ? terminal::note : terminal::data);
+        HostKeyPrompt.Answer answer = prompt.recordPending(items);
+        terminal.print(answer.items(), output.format, _ -> terminal.data(answer.summary()));
         var unreachable = HostTrust.unreachable(items);
         if (unreachable.isPresent()) {
             throw new AfterOutputException(unreachable.get());

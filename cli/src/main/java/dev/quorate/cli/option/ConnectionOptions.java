@@ -4,14 +4,12 @@ import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.manager.spec.ExternalSpec;
-import dev.quorate.manager.spec.SshTarget;
-import dev.quorate.manager.spec.codec.SshFormat;
 
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,20 +24,7 @@ public final class ConnectionOptions {
             description = "Find the endpoint and certificates of the etcd on this machine.")
     private boolean discover;
 
-    @Option(
-            names = "--ssh",
-            paramLabel = "USER@HOST",
-            split = ",",
-            description =
-                    "Find the endpoints and certificates on these nodes over SSH, and record the"
-                            + " nodes as hosts. Each is [USER@]HOST[:PORT].")
-    private List<String> ssh = List.of();
-
-    @Option(
-            names = "--ssh-key",
-            paramLabel = "FILE",
-            description = "Private key for --ssh. Default: from OpenSSH's configuration.")
-    private @Nullable Path sshKey;
+    @Mixin private SshOptions ssh;
 
     @Option(
             names = "--endpoints",
@@ -84,21 +69,7 @@ public final class ConnectionOptions {
     /// Runs the discovery that the options ask for.
     public Optional<EtcdDiscovery.Found> discover(NodeDiscovery nodes, CommandLine commandLine)
             throws IOException {
-        if (sshKey != null && ssh.isEmpty()) {
-            throw new ParameterException(commandLine, "--ssh-key requires --ssh");
-        }
-        return nodes.discover(discover, sshTargets(ssh, Optional.ofNullable(sshKey), commandLine));
-    }
-
-    /// Parses the values of `--ssh`.
-    public static List<SshTarget> sshTargets(
-            List<String> values, Optional<Path> key, CommandLine commandLine) {
-        try {
-            return values.stream().distinct().map(text -> SshFormat.parse(text, key)).toList();
-        } catch (IllegalArgumentException malformed) {
-            throw new ParameterException(
-                    commandLine, "--ssh: " + malformed.getMessage(), malformed);
-        }
+        return nodes.discover(discover, ssh.targets(commandLine));
     }
 
     /// Combines the options with discovery, the `ETCDCTL_*` variables and the earlier settings.

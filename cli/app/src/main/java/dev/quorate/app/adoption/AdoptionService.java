@@ -1,6 +1,5 @@
 package dev.quorate.app.adoption;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
@@ -13,13 +12,8 @@ import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.AdoptionPlanner.Plan;
 import dev.quorate.app.adoption.AdoptionPlanner.Summary;
 import dev.quorate.app.adoption.AdoptionPlanner.Trust;
-import dev.quorate.app.backup.BackupInfo;
-import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.backup.BackupService;
 import dev.quorate.app.backup.ClusterStore;
-import dev.quorate.app.backup.RecoveryCommand;
-import dev.quorate.app.backup.Repositories;
-import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.cluster.StoreAdmission;
 import dev.quorate.app.host.ClusterBinaries;
 import dev.quorate.app.takeover.InheritedBackups;
@@ -28,7 +22,6 @@ import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.certs.SigningKey;
-import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.host.fence.ClaimRecord;
@@ -47,7 +40,6 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /// Registers a running cluster for monitoring and backups, or updates its registration. It never
 /// writes to etcd. If the store has backups from another manager, and the operator trusts their
@@ -67,11 +59,8 @@ import java.util.function.Function;
 /// 5. Take and verify the first backup. After a takeover, the earlier manager only adds backups.
 /// 6. Turn on automatic repair, if the spec asks for it.
 public final class AdoptionService {
-    /// A running daemon starts its own first snapshot as soon as the cluster is registered.
-    private static final Duration BACKUP_LOCK_TIMEOUT = Duration.ofMinutes(30);
 
     private final Clusters clusters;
-    private final Repositories repositories;
     private final ExistingBackups existing;
     private final ManagerTakeover takeovers;
     private final ForgetService forgetting;
@@ -79,11 +68,10 @@ public final class AdoptionService {
     private final ClusterBinaries binaries;
     private final InstantSource clock;
     private final StoreOpener stores;
-    private final Function<BackupScope, BackupService> backups;
+    private final FirstBackup firstBackup;
 
     public AdoptionService(
             Clusters clusters,
-            Repositories repositories,
             ExistingBackups existing,
             ManagerTakeover takeovers,
             ForgetService forgetting,
@@ -91,9 +79,9 @@ public final class AdoptionService {
             ClusterBinaries binaries,
             InstantSource clock,
             StoreOpener stores,
-            Function<BackupScope, BackupService> backups) {
+            FirstBackup firstBackup) {
         this.clusters = clusters;
-        this.repositories = repositories;
+
         this.existing = existing;
         this.takeovers = takeovers;
         this.forgetting = forgetting;
@@ -101,23 +89,11 @@ public final class AdoptionService {
         this.binaries = binaries;
         this.clock = clock;
         this.stores = stores;
-        this.backups = backups;
+        this.firstBackup = firstBackup;
     }
 
     /// A completed adoption.
-    ///
-    /// @param signer the fingerprint of the key that signs the backups
-    /// @param earlierSigners the fingerprints of the keys that it replaced
-    /// @param restoreCommand restores the latest point on a machine without this state directory
-    /// @param recoveryCommand see [RecoveryCommand#of]
-    public record Adopted(
-            @JsonUnwrapped Summary summary,
-            BackupInfo backup,
-            String signer,
-            List<String> earlierSigners,
-            RecoveryCommand restoreCommand,
-            RecoveryCommand recoveryCommand,
-            @JsonIgnore boolean daemonRunning) {}
+    public record Adopted(@JsonUnwrapped Summary summary, @JsonUnwrapped FirstBackup.Taken first) {}
 
     /// Registers the cluster, then takes and verifies a backup. Repeating it is harmless, and a
     /// running daemon picks up a changed spec.
@@ -157,11 +133,12 @@ public final class AdoptionService {
             EtcdVersion version = EtcdVersion.reported(plan.summary().version()).orElseThrow();
             binaries.copyIfMissing(cluster, version, progress);
         }
-        Adopted adopted = takeFirstBackup(plan, caller, progress);
+        FirstBackup.Taken first =
+                firstBackup.take(spec.name(), "The cluster is registered", caller, progress);
         if (RepairOptIn.isRequested(RepairOptIn.before(clusters.registry(), spec), spec)) {
             turnOnRepair(plan.baseline(), caller, progress);
         }
-        return adopted;
+        return new Adopted(plan.summary(), first);
     }
 
     private Cluster saveTakeover(
@@ -278,32 +255,6 @@ public final class AdoptionService {
             throws IOException {
         SigningKey key = cluster.pki().signer();
         progress.note("Created the signing key " + key.verifyingKey().fingerprint());
-    }
-
-    private Adopted takeFirstBackup(Plan plan, Caller caller, ProgressListener progress)
-            throws IOException, InterruptedException {
-        AdoptedSpec spec = plan.spec();
-        try (BackupScope.Writable scope =
-                repositories.openForWriting(spec.name(), StoreChoice.CONFIGURED)) {
-            BackupService.Created created =
-                    backups.apply(scope).create(caller, BACKUP_LOCK_TIMEOUT, progress);
-            created.warnings().forEach(progress::warning);
-            created.caveats().forEach(progress::warning);
-            VerifyingKey key = scope.requireTrust();
-            String signer = key.fingerprint();
-            Cluster cluster = scope.owner();
-            return new Adopted(
-                    plan.summary(),
-                    created.backup(),
-                    signer,
-                    key.predecessors().stream().map(VerifyingKey::fingerprint).toList(),
-                    RecoveryCommand.restore(cluster),
-                    RecoveryCommand.of(cluster),
-                    cluster.daemon().isPresent());
-        } catch (OperatorException failed) {
-            throw failed.withUnchanged("The cluster is registered, but the first backup failed.")
-                    .withRemedy(failed.remedy().then(Subcommand.BACKUP_NOW.on(spec.name())));
-        }
     }
 
     /// Turns on automatic repair after the adoption. Repair that only the earlier settings ask for

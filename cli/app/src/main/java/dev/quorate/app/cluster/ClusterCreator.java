@@ -4,7 +4,9 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Failure;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Caller;
@@ -14,7 +16,9 @@ import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.status.IncompleteLifecycle;
+import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.StoreOpener;
+import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
@@ -25,7 +29,10 @@ import dev.quorate.manager.plan.preview.PlanPreview;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.Journal;
+import dev.quorate.manager.state.directory.StoredClusterState;
 
 import org.jspecify.annotations.Nullable;
 
@@ -65,18 +72,36 @@ public final class ClusterCreator {
         this.localHosts = localHosts;
     }
 
-    /// Describes the cluster to create, either by a spec file or by a number of local members.
+    /// Describes the cluster to create, either by a spec or by a number of local members.
     ///
-    /// @param file the result of [#read]
+    /// @param file the result of [#read], or the spec for `--ssh`
     /// @param localMembers ignored if there is a file
     /// @param version for local members; empty for the default
     /// @param additions adds the settings of the command line, such as recipients
+    /// @param storeGiven whether the command line names a backup store
     public record Request(
             String name,
             Optional<ManagedSpec> file,
             int localMembers,
             Optional<EtcdVersion> version,
-            UnaryOperator<ManagedSpec> additions) {
+            UnaryOperator<ManagedSpec> additions,
+            boolean storeGiven) {
+
+        /// Returns the request for a complete spec.
+        public static Request of(ManagedSpec spec, UnaryOperator<ManagedSpec> additions) {
+            return new Request(
+                    spec.name(), Optional.of(spec), 0, Optional.empty(), additions, false);
+        }
+
+        /// Returns whether the creation ends with a first backup. It does on servers, unless the
+        /// spec turns snapshots off. A local cluster is usually a test, so it needs `--store`.
+        public boolean endsWithBackup() {
+            return storeGiven
+                    || file.filter(spec ->
+                                    spec.onServers() && spec.backup().snapshots().isPresent())
+                            .isPresent();
+        }
+
         /// Returns the command line after `quorate`, for the journal and the lock.
         public String command() {
             return "cluster create " + name;
@@ -105,38 +130,89 @@ public final class ClusterCreator {
         var spec = clusters.checkSharing(spec(registry, request, interrupted), progress);
         if (interrupted.isEmpty()) {
             registry.requireNameUnused(spec.name());
-            warnOfUsedFolder(spec, progress);
         }
         return new Plan(request, spec, interrupted.isPresent());
     }
 
-    /// Warns if the spec's store already has backups under this name. A default store cannot,
-    /// because Quorate chooses an unused one.
-    private void warnOfUsedFolder(ManagedSpec spec, ProgressListener progress) throws IOException {
-        var address = spec.backup().store().orElse(null);
-        var own = clusters.managerState().store();
-        var createdLater =
-                address != null
-                        && address.directory().equals(Optional.of(own))
-                        && !Files.exists(own);
-        if (address != null
-                && !createdLater
-                && ClusterStore.belongsToAnother(
-                        stores, address, spec.name(), SigningKey.create(), progress)) {
+    /// Returns whether an earlier run of this request has created the cluster, and has ended before
+    /// the first backup.
+    public boolean lacksOnlyBackup(Request request) throws IOException {
+        Optional<StoredClusterState> known = clusters.managerState().cluster(request.name());
+        if (!request.endsWithBackup()
+                || known.isEmpty()
+                || known.get().record().state() != State.ACTIVE) {
+            return false;
+        }
+        StoredClusterState state = known.get();
+        List<Journal.Operation> operations = state.journal().operations();
+        return !operations.isEmpty()
+                && operations.getLast().intent() instanceof Intent.Create
+                && LatestBackup.read(state).isEmpty()
+                && clusters.registry().readableSpec(request.name()).orElse(null)
+                        instanceof ManagedSpec stored
+                && matches(request, stored);
+    }
+
+    /// Tries the backup stores. Call this before [#dryRun] or [#apply].
+    ///
+    /// @throws OperatorException if the first backup would fail. A creation that takes none, or
+    ///   that resumes, is only warned.
+    public void tryStores(Plan plan, boolean dryRun, ProgressListener progress)
+            throws IOException, InterruptedException {
+        ManagedSpec spec = plan.spec();
+        var admission = new StoreAdmission(stores, clusters.managerState(), progress);
+        boolean required = plan.request().endsWithBackup() && !plan.resumes();
+        if (required) {
+            admission.require(Optional.empty(), spec, dryRun);
+        }
+        if (!plan.resumes() && hasEarlierBackups(spec, progress)) {
+            String problem =
+                    "%s/%s has the backups of an earlier cluster"
+                            .formatted(spec.backup().store().orElseThrow(), spec.name());
+            if (required) {
+                throw ErrorCode.STORE_OF_ANOTHER_CLUSTER
+                        .error(
+                                problem,
+                                Remedy.check(
+                                                "choose another name, or another prefix in the"
+                                                        + " store's address")
+                                        .or(ClusterRegistry.RECOVER_MANAGER))
+                        .as(Failure.REFUSED);
+            }
             progress.warning(
-                    "backups of the new cluster will fail: %s/%s has the backups of an earlier cluster; choose another name, or another prefix in backup.store"
-                            .formatted(address, spec.name()));
+                    "backups of the new cluster will fail: %s; choose another name, or another prefix in backup.store"
+                            .formatted(problem));
+        }
+        if (!required) {
+            admission.advise(spec, dryRun);
         }
     }
 
+    /// Returns whether the spec's store already has another cluster's backups under this name. A
+    /// default store cannot, because Quorate chooses an unused one.
+    private boolean hasEarlierBackups(ManagedSpec spec, ProgressListener progress)
+            throws IOException {
+        Optional<StoreAddress> address = spec.backup().store();
+        Path own = clusters.managerState().store();
+        if (address.isEmpty()
+                || (address.get().directory().equals(Optional.of(own)) && !Files.exists(own))) {
+            return false;
+        }
+        // An attempt that was refused before its first step may have uploaded an escrow.
+        Optional<StoredClusterState> known = clusters.managerState().cluster(spec.name());
+        SigningKey key =
+                known.isPresent() && known.get().record().state() == State.BOOTSTRAPPING
+                        ? ClusterPki.open(known.get().pki()).signer()
+                        : SigningKey.create();
+        return ClusterStore.belongsToAnother(stores, address.get(), spec.name(), key, progress);
+    }
+
     /// Returns the steps that [#apply] would take.
-    public DryRun dryRun(Plan plan, ProgressListener progress)
-            throws IOException, InterruptedException {
+    public DryRun dryRun(Plan plan) throws IOException, InterruptedException {
         var registry = clusters.registry();
         var spec = plan.spec();
         registry.requireNameUnused(spec.name());
-        new StoreAdmission(stores, clusters.managerState(), progress)
-                .advise(plan.spec(), /* dryRun= */ true);
+
         PlanPreview preview;
         if (plan.resumes()) {
             try (var cluster = registry.openManaged(spec.name())) {
@@ -158,8 +234,7 @@ public final class ClusterCreator {
             Plan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         installer.binaries(plan.spec().version(), progress);
-        new StoreAdmission(stores, clusters.managerState(), progress)
-                .advise(plan.spec(), /* dryRun= */ false);
+
         try (var cluster = register(plan)) {
             var request =
                     new Cluster.Request(
@@ -219,14 +294,7 @@ public final class ClusterCreator {
         Optional<ManagedSpec> fromFile = request.file().map(request.additions());
         if (interrupted.isPresent()) {
             var started = interrupted.get();
-            // Ports are not compared for local members: they keep the ones that were chosen first.
-            var matches =
-                    fromFile.isPresent()
-                            ? registry.keepingAssignedStore(fromFile.get(), started).equals(started)
-                            : request.localMembers() == started.members()
-                                    && request.version().map(started.version()::equals).orElse(true)
-                                    && request.additions().apply(started).equals(started);
-            if (!matches) {
+            if (!matches(request, started)) {
                 throw inProgress(
                         request.name(),
                         "a creation with a different spec (%s, etcd %s) was interrupted"
@@ -251,6 +319,20 @@ public final class ClusterCreator {
                                         .resolve("data")
                                         .resolve(request.name()));
         return request.additions().apply(local);
+    }
+
+    /// Returns whether a request describes a cluster that an earlier run has registered.
+    private boolean matches(Request request, ManagedSpec started) throws IOException {
+        if (request.file().isPresent()) {
+            return clusters.registry()
+                    .keepingAssignedStore(request.additions().apply(request.file().get()), started)
+                    .equals(started);
+        }
+        // Ports are not compared for local members: they keep the ones that were chosen first.
+        return !started.onServers()
+                && request.localMembers() == started.members()
+                && request.version().map(started.version()::equals).orElse(true)
+                && request.additions().apply(started).equals(started);
     }
 
     /// Reads the spec of a new managed or adopted cluster.

@@ -6,12 +6,15 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.host.ssh.SshException;
 import dev.quorate.manager.observe.FanOut;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.state.directory.ManagerState;
 
 import java.io.IOException;
@@ -27,6 +30,18 @@ import java.util.stream.Stream;
 ///
 /// @param command the `host trust` command for these hosts
 public record HostTrust(Clusters clusters, List<HostSpec> hosts, Remedy command) {
+    /// Returns the instance for the servers of `--ssh`, which have no spec.
+    public static HostTrust of(Clusters clusters, List<SshTarget> targets) {
+        List<HostSpec> hosts =
+                targets.stream()
+                        .map(target ->
+                                ExternalSpec.host(
+                                        target.host(), target.host(), Optional.of(target)))
+                        .toList();
+        return new HostTrust(
+                clusters, hosts, Subcommand.HOST_TRUST.with("--ssh", SshTarget.list(targets)));
+    }
+
     /// The result of comparing the key that a host presents with the recorded keys.
     public enum Status {
         TRUSTED,
@@ -107,8 +122,7 @@ public record HostTrust(Clusters clusters, List<HostSpec> hosts, Remedy command)
                     e instanceof SshException known
                             ? known.error().remedy()
                             : Remedy.check(
-                                    "start %s, or correct its address in the spec"
-                                            .formatted(host.name()));
+                                    "start %s, or correct its address".formatted(host.name()));
             return new Item(
                     host.name(),
                     Status.UNREACHABLE,

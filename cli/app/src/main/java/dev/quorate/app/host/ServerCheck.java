@@ -174,6 +174,14 @@ public final class ServerCheck {
         require(spec.version(), probes(host -> first.contains(host.name()), _ -> false), progress);
     }
 
+    /// Checks all servers of a new cluster, including the spares.
+    ///
+    /// @throws OperatorException if a check fails
+    public void requireAll(EtcdVersion version, ProgressListener progress)
+            throws IOException, InterruptedException {
+        require(version, probes(_ -> true, _ -> false), progress);
+    }
+
     /// Checks the servers on which a plan places a new member, and their connections to the members
     /// that remain.
     ///

@@ -20,8 +20,14 @@ import java.util.List;
 
 /// The hosts of a spec that are reached over SSH.
 ///
-/// @param file the file that the spec was read from, or null for the stored spec of a cluster
-public record Servers(ClusterSpec spec, @Nullable Path file) {
+/// @param trustCommand records the keys of these hosts
+public record Servers(ClusterSpec spec, Remedy trustCommand) {
+
+    /// @param file the file that the spec was read from, or null for the stored spec of a cluster
+    public Servers(ClusterSpec spec, @Nullable Path file) {
+        this(spec, trustCommand(spec, file));
+    }
+
     /// Reads a spec file, or else the spec of a cluster.
     ///
     /// @throws OperatorException if the spec has no servers
@@ -53,7 +59,7 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
             return new Servers(reader.readStored(file).orThrow(), file);
         }
         try (var opened = clusters.open(cluster)) {
-            return new Servers(opened.spec(), null);
+            return new Servers(opened.spec(), Subcommand.HOST_TRUST.on(opened.name()));
         }
     }
 
@@ -70,7 +76,7 @@ public record Servers(ClusterSpec spec, @Nullable Path file) {
     }
 
     /// Returns the command that records the keys of these hosts.
-    public Remedy trustCommand() {
+    private static Remedy trustCommand(ClusterSpec spec, @Nullable Path file) {
         return file == null
                 ? Subcommand.HOST_TRUST.on(spec.name())
                 : Subcommand.HOST_TRUST.with("-f", file);

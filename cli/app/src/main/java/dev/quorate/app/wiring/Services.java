@@ -32,6 +32,7 @@ import dev.quorate.app.certs.SigningKeyRotation;
 import dev.quorate.app.cluster.ChangeService;
 import dev.quorate.app.cluster.ClusterCreator;
 import dev.quorate.app.cluster.ClusterService;
+import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.cluster.LocalHostAllocator;
 import dev.quorate.app.cluster.MemberService;
 import dev.quorate.app.cluster.OperationService;
@@ -207,7 +208,6 @@ public final class Services {
     public AdoptionService adoption() {
         return new AdoptionService(
                 clusters,
-                repositories(),
                 existingBackups(),
                 takeover(),
                 forgetting(),
@@ -215,7 +215,11 @@ public final class Services {
                 clusterBinaries(),
                 clock(),
                 ports.stores(),
-                this::backups);
+                firstBackup());
+    }
+
+    public FirstBackup firstBackup() {
+        return new FirstBackup(repositories(), this::backups);
     }
 
     public AdoptionPlanner adoptionPlanner() {

@@ -17,6 +17,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -109,18 +110,7 @@ public record HostKey(
     /// Returns the lines that ssh uses for a host, from all `known_hosts` files that it reads.
     public static String recorded(SshConnection connection)
             throws IOException, InterruptedException {
-        var command = new ArrayList<>(List.of("ssh", "-G"));
-        command.addAll(connection.sshOptions());
-        command.addAll(List.of("--", connection.destination()));
-        var result = run(command);
-        if (!result.succeeded()) {
-            throw new IOException("cannot read the SSH configuration: " + result.lastLine());
-        }
-        var config = new HashMap<String, String>();
-        result.output()
-                .lines()
-                .map(line -> line.split(" ", 2))
-                .forEach(pair -> config.put(pair[0], pair[pair.length - 1]));
+        Map<String, String> config = configuration(connection);
         var host = config.getOrDefault("hostname", connection.destination());
         var port = config.getOrDefault("port", "22");
         var name =
@@ -142,6 +132,35 @@ public record HostKey(
             }
         }
         return String.join("", lines);
+    }
+
+    /// Returns the name or address that ssh connects to, which differs from an alias. Does not
+    /// connect.
+    public static String hostName(SshConnection connection)
+            throws IOException, InterruptedException {
+        return configuration(connection).getOrDefault("hostname", connection.destination());
+    }
+
+    private static Map<String, String> configuration(SshConnection connection)
+            throws IOException, InterruptedException {
+        var command = new ArrayList<>(List.of("ssh", "-G"));
+        command.addAll(connection.sshOptions());
+        command.addAll(List.of("--", connection.destination()));
+        ExternalCommand.Result result;
+        try {
+            result = run(command);
+        } catch (IOException missing) {
+            throw connection.failures().noClient(missing);
+        }
+        if (!result.succeeded()) {
+            throw new IOException("cannot read the SSH configuration: " + result.lastLine());
+        }
+        var config = new HashMap<String, String>();
+        result.output()
+                .lines()
+                .map(line -> line.split(" ", 2))
+                .forEach(pair -> config.put(pair[0], pair[pair.length - 1]));
+        return config;
     }
 
     /// Appends lines to a `known_hosts` file, which is created if necessary.

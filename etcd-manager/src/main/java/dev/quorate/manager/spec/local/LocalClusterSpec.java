@@ -35,7 +35,7 @@ public final class LocalClusterSpec {
 
     /// By default etcd keeps every revision until it reaches its quota and rejects writes. Few
     /// clients other than Kubernetes run compaction themselves.
-    private static final Map<String, String> COMPACTION =
+    public static final Map<String, String> COMPACTION =
             Map.of("auto-compaction-mode", "periodic", "auto-compaction-retention", "12h");
 
     private final PortChooser ports;

@@ -1,0 +1,77 @@
+package dev.quorate.cli.cluster;
+
+import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
+import dev.quorate.app.backup.BackupInfo;
+import dev.quorate.app.cluster.FirstBackup;
+import dev.quorate.app.kit.KitUpdate;
+import dev.quorate.app.wiring.Services;
+import dev.quorate.cli.command.ReadinessView;
+import dev.quorate.cli.command.Terminal;
+import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+
+import java.io.IOException;
+
+/// Prints the end of `cluster create` and `cluster adopt`: the first backup and the next steps.
+record FirstBackupView(
+        Services services, Terminal terminal, String name, FirstBackup.Taken first, KitUpdate kit) {
+
+    /// Prints the backup, the signing key and, unless a kit has them, the commands to save.
+    ///
+    /// @param outcome follows the cluster's name, such as `adopted`
+    void print(String outcome) {
+        BackupInfo backup = first.backup();
+        terminal.data(
+                "Cluster \"%s\" %s: backup %s at revision %d (verified: %s)"
+                        .formatted(
+                                name,
+                                outcome,
+                                backup.id(),
+                                backup.origin().revision(),
+                                backup.verification().level()));
+        backup.suspicions().forEach(reason -> terminal.warning("the backup is suspect: " + reason));
+        terminal.next(backup.source().acceptKeyCount());
+        terminal.data("Signing key: " + first.signer());
+        if (kit.isGiven()) {
+            return;
+        }
+
+        if (!first.earlierSigners().isEmpty()) {
+            terminal.data(
+                    "Save the new fingerprint. It also covers the earlier backups, and replaces "
+                            + String.join(", ", first.earlierSigners()));
+        }
+        terminal.data("");
+        first.restoreCommand().lines().forEach(terminal::data);
+        if (!first.recoveryCommand().equals(first.restoreCommand())) {
+            first.recoveryCommand().lines().forEach(terminal::data);
+        }
+    }
+
+    /// Checks the prerequisites of a restore, prints the next steps, and returns the exit code.
+    int finish() throws IOException, InterruptedException {
+        terminal.next(daemonStep().then(checkRestore()));
+        return first.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    private Remedy daemonStep() {
+        if (first.daemonRunning()) {
+            return Subcommand.CLUSTER_STATUS.on(name);
+        }
+        String purpose = "starts scheduled snapshots and continuous archiving";
+        return Subcommand.DAEMON_INSTALL
+                .run()
+                .withAll(kit.arguments())
+                .comment(purpose)
+                .inContainer(Subcommand.DAEMON_RUN.run().comment(purpose));
+    }
+
+    /// Returns the steps that an in-place restore still needs.
+    private Remedy checkRestore() throws IOException, InterruptedException {
+        try (Cluster cluster = services.clusters().open(name)) {
+            return ReadinessView.print(
+                    services.readiness().checkLatest(cluster, terminal), terminal);
+        }
+    }
+}
