@@ -97,7 +97,7 @@ class KitWritingScenariosTest {
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
             assertThat(RecoveryKit.read(kit).fingerprint()).isEqualTo(fingerprint(deployment));
             assertThat(deployment.manager.transcript())
-                    .contains("move it off this machine")
+                    .contains("move it off this machine", "keep the earlier kit or identity too")
                     .doesNotContain(secrets(kit));
             for (String text :
                     Stream.concat(secrets(kit).stream(), Stream.of("safe.kit")).toList()) {

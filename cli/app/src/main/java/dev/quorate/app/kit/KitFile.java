@@ -42,6 +42,9 @@ final class KitFile implements KitUpdate {
 
     private Optional<RecoveryKit> written = Optional.empty();
 
+    /// Whether the cluster encrypted only for other keys when the command began.
+    private final boolean hadOtherKeys;
+
     /// @param ownKeys the signing keys with which an existing kit is one of this cluster
     KitFile(Clusters clusters, Path file, String cluster, List<VerifyingKey> ownKeys)
             throws IOException {
@@ -54,7 +57,17 @@ final class KitFile implements KitUpdate {
         this.foreign =
                 earlier.filter(kit -> kit.isComplete() && !own.contains(kit.fingerprint()))
                         .isPresent();
+        this.hadOtherKeys = !own.isEmpty() && encryptsOnlyForOthers();
         requireOutside(clusters.stateRoot(), "the state directory");
+    }
+
+    private boolean encryptsOnlyForOthers() throws IOException {
+        List<String> recipients =
+                clusters.registry()
+                        .readableSpec(cluster)
+                        .map(spec -> spec.backup().recipients())
+                        .orElse(List.of());
+        return !recipients.isEmpty() && !recipients.contains(keys.backupRecipient());
     }
 
     private Optional<RecoveryKit> existing() throws IOException {
@@ -268,6 +281,19 @@ final class KitFile implements KitUpdate {
         if (earlier.filter(old -> old.isComplete() && !old.lines().equals(kit.lines()))
                 .isPresent()) {
             notices.note("Earlier copies of the kit are outdated. Replace them with this file.");
+        }
+        if (hadOtherKeys) {
+            notices.warning(
+                    "this kit has new keys, and cannot open the existing backups; keep the earlier"
+                            + " kit or identity too");
+        }
+        if (kit.store()
+                .directory()
+                .filter(path -> path.startsWith(clusters.stateRoot()))
+                .isPresent()) {
+            notices.warning(
+                    "the kit recovers nothing if this machine is lost, because the backups are in"
+                            + " its state directory");
         }
     }
 

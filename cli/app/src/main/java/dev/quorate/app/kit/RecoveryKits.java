@@ -45,7 +45,7 @@ public final class RecoveryKits {
 
     /// Returns the command that updates an outdated kit.
     public static Remedy refresh(String cluster) {
-        return issue(cluster).comment("updates your copy of the kit, and keeps its keys");
+        return issue(cluster, "FILE").comment("FILE is your copy of the kit; it keeps its keys");
     }
 
     static Remedy issue(String cluster, String file) {
