@@ -150,6 +150,18 @@ public record Remedy(@JsonValue List<RemedyStep> steps) {
                 Subcommand.DAEMON_RUN.run().comment("as the command of a container"));
     }
 
+    /// Starts or restarts the daemon with one more option.
+    public static Remedy startDaemonWith(List<String> option) {
+        Remedy install = Subcommand.DAEMON_INSTALL.run().withAll(option);
+        return forDaemon(
+                install.comment("without systemd, restart quorate daemon run with this option"),
+                install,
+                Subcommand.DAEMON_RUN
+                        .run()
+                        .withAll(option)
+                        .comment("as the command of the container"));
+    }
+
     /// Restarts the daemon in the way that it is installed.
     ///
     /// @param purpose such as `to apply daemon.yaml`

@@ -1,5 +1,6 @@
 package dev.quorate;
 
+import dev.quorate.RemedyStep.Kind;
 import dev.quorate.RemedyStep.Place;
 import dev.quorate.Subcommand.StoreUse;
 
@@ -13,14 +14,17 @@ import java.util.stream.Stream;
 
 /// Completes a [Remedy], so that its commands run as printed.
 ///
-/// It keeps the steps for this place, adds the store's options, `--identity` and `--trust`, spells
-/// out the running command, and removes repeats. A remedy can be rendered again by a caller that
-/// knows more.
+/// It keeps the steps for this place, adds the store's options, `--identity` and `--trust` or the
+/// recovery kit, spells out the running command, and removes repeats. A remedy can be rendered
+/// again by a caller that knows more.
 ///
 /// @param encrypted whether the backups of the named cluster are encrypted
 /// @param running the command whose output has the remedy; empty in the daemon
 public record RemedyRenderer(
         Place place, Predicate<String> encrypted, Access access, Optional<RunningCommand> running) {
+    /// Stands for the recovery kit wherever a command is stored, because its path must not be.
+    public static final List<String> UNKNOWN_KIT = List.of("--recovery-kit", "FILE");
+
     private static final List<String> UNKNOWN_IDENTITY = List.of("--identity", "FILE");
 
     /// The options with which the running command has opened the backups. Each list has names and
@@ -48,6 +52,23 @@ public record RemedyRenderer(
 
         /// Returns false if the command has named another cluster.
         boolean concerns(String cluster);
+
+        /// Returns the path that the command was given with `--recovery-kit`.
+        Optional<String> recoveryKit();
+
+        /// Returns whether the command accepts a kit in place of other options.
+        boolean readsKit();
+
+        /// @param cluster empty for the command's own cluster
+        KitStatus kitStatus(Optional<String> cluster);
+    }
+
+    /// What the state knows about a cluster's recovery kit.
+    public enum KitStatus {
+        WRITTEN,
+        NONE,
+        /// The cluster is not in the state.
+        UNKNOWN
     }
 
     /// Returns a renderer that knows only where Quorate is running.
@@ -60,10 +81,17 @@ public record RemedyRenderer(
     }
 
     public Remedy render(Remedy remedy) {
+        boolean namesKit = remedy.steps().stream().anyMatch(KitAdvice::namesKit);
         var rendered = new LinkedHashSet<RemedyStep>();
         for (RemedyStep step : remedy.steps()) {
-            if (applies(step)) {
-                rendered.add(complete(step).only(Place.ANYWHERE));
+            if (!applies(step)) {
+                continue;
+            }
+            RemedyStep completed = complete(step).only(Place.ANYWHERE);
+            if (running.isPresent()) {
+                rendered.addAll(new KitAdvice(running.get()).steps(completed, namesKit));
+            } else {
+                rendered.add(completed);
             }
         }
         return new Remedy(List.copyOf(rendered));
@@ -169,5 +197,112 @@ public record RemedyRenderer(
 
     private static int firstOption(List<String> arguments) {
         return (int) arguments.stream().takeWhile(word -> !word.startsWith("-")).count();
+    }
+
+    /// Puts the recovery kit into suggested commands, in place of the options that it supplies.
+    private record KitAdvice(RunningCommand running) {
+
+        private static final List<String> KIT = UNKNOWN_KIT;
+
+        private static final List<List<String>> SUPPLIED =
+                List.of(
+                        List.of("--store", "URL"),
+                        List.of("--identity", "FILE"),
+                        List.of("--identity", "ESCROW_IDENTITY"),
+                        List.of("--trust", "FINGERPRINT"));
+
+        /// Returns the steps to print for a step.
+        ///
+        /// @param offered whether the remedy names a kit already
+        List<RemedyStep> steps(RemedyStep step, boolean offered) {
+            if (running.recoveryKit().isPresent()) {
+                return List.of(withGivenKit(step, running.recoveryKit().get()));
+            }
+            if (offered || !asksForPartOfKit(step)) {
+                return List.of(step);
+            }
+
+            KitStatus status = running.kitStatus(step.cluster());
+            if (status == KitStatus.NONE) {
+                return List.of(step);
+            }
+            if (step.kind() == Kind.REPEAT) {
+                String line = "quorate" + ShellText.arguments(running.repeatedWith(KIT));
+                return List.of(
+                        step.withArguments(KIT).withText(line).withComment(""),
+                        step.asAlternative());
+            }
+            if (status == KitStatus.WRITTEN) {
+                return List.of(withKit(step));
+            }
+            return List.of(withKit(step), step.asAlternative().withComment("without a kit"));
+        }
+
+        private boolean asksForPartOfKit(RemedyStep step) {
+            if (SUPPLIED.stream().allMatch(option -> indexOf(option, step) < 0)) {
+                return false;
+            }
+            if (step.kind() == Kind.REPEAT) {
+                return running.readsKit() && running.offers(step.arguments());
+            }
+            StoreUse use = storeUse(step);
+            return use == StoreUse.READS
+                    || use == StoreUse.DECRYPTS
+                    || step.runs(Subcommand.DR_RECOVER_MANAGER);
+        }
+
+        private RemedyStep withGivenKit(RemedyStep step, String path) {
+            List<String> given = List.of(KIT.getFirst(), path);
+            if (step.kind() == Kind.RERUN || step.kind() == Kind.SHELL) {
+                return step.withText(
+                        step.text().replace(ShellText.arguments(KIT), ShellText.arguments(given)));
+            }
+            if (step.kind() != Kind.QUORATE
+                    || !step.cluster().map(running::concerns).orElse(true)) {
+                return step;
+            }
+
+            RemedyStep changed = needsKit(step) ? withKit(step) : step;
+            var arguments = new ArrayList<>(changed.arguments());
+            int placeholder = indexOf(KIT, changed);
+            if (placeholder >= 0) {
+                arguments.set(placeholder + 1, path);
+            }
+            return changed.withArguments(arguments);
+        }
+
+        private boolean needsKit(RemedyStep step) {
+            if (asksForPartOfKit(step)) {
+                return true;
+            }
+            return switch (storeUse(step)) {
+                case NONE, WRITES -> false;
+                // A state that has the cluster also has its store and its key.
+                case READS -> running.kitStatus(step.cluster()) == KitStatus.UNKNOWN;
+                case DECRYPTS -> true;
+            };
+        }
+
+        private static RemedyStep withKit(RemedyStep step) {
+            var arguments = new ArrayList<>(step.arguments());
+            for (List<String> option : SUPPLIED) {
+                int start = Collections.indexOfSubList(arguments, option);
+                if (start >= 0) {
+                    arguments.subList(start, start + option.size()).clear();
+                }
+            }
+            if (!namesKit(step)) {
+                arguments.addAll(KIT);
+            }
+            return step.withArguments(arguments);
+        }
+
+        static boolean namesKit(RemedyStep step) {
+            return step.arguments().contains(KIT.getFirst());
+        }
+
+        private static int indexOf(List<String> option, RemedyStep step) {
+            return Collections.indexOfSubList(step.arguments(), option);
+        }
     }
 }

@@ -59,6 +59,7 @@ import dev.quorate.cli.cluster.OpsResumeCommand;
 import dev.quorate.cli.cluster.OpsShowCommand;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
+import dev.quorate.cli.command.KitInput;
 import dev.quorate.cli.demo.DemoCommand;
 import dev.quorate.cli.host.HostCommand;
 import dev.quorate.cli.host.HostTrustCommand;
@@ -186,7 +187,7 @@ final class Commands {
     private static CommandLine build(Node node, Environment environment, List<String> words) {
         return switch (node) {
             case Verb verb ->
-                    new CommandLine(verb.command().get().in(environment))
+                    KitInput.addTo(new CommandLine(verb.command().get().in(environment)))
                             .setDefaultValueProvider(
                                     IdentityOption.defaults(environment.variables()));
             case Noun noun -> {

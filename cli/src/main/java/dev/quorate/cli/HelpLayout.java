@@ -47,6 +47,7 @@ final class HelpLayout {
     private static final Map<String, String> BY_NAME =
             Map.ofEntries(
                     Map.entry("--recipient", "Encryption and signatures"),
+                    Map.entry("--recovery-kit", "Encryption and signatures"),
                     Map.entry("--deleted-before", "Restore target"),
                     Map.entry("--from-file", "Restore target"),
                     Map.entry(DiskReserveOption.NAME, "Safety overrides"),

@@ -1,6 +1,7 @@
 package dev.quorate.cli;
 
 import dev.quorate.Failure;
+import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
 import dev.quorate.cli.command.BaseCommand;
@@ -17,6 +18,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -121,10 +124,23 @@ public final class Main {
             return runWithReserve(parsed);
         }
         try {
+            readKit(parsed, command);
             int code = runWithReserve(parsed);
             return code == ExitCode.DONE && command.unverified() ? ExitCode.WARNINGS : code;
         } finally {
             command.finish();
+        }
+    }
+
+    private static void readKit(ParseResult parsed, BaseCommand command) {
+        CommandLine line = parsed.asCommandLineList().getLast();
+        if (line.isUsageHelpRequested()) {
+            return;
+        }
+        try {
+            command.readKit();
+        } catch (IOException | UncheckedIOException | OperatorException failed) {
+            throw new ExecutionException(line, failed.toString(), failed);
         }
     }
 

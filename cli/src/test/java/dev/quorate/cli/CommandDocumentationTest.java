@@ -130,6 +130,7 @@ class CommandDocumentationTest {
         var example =
                 page.examples().stream()
                         .filter(line -> line.startsWith(name) && !line.contains("--store"))
+                        .filter(line -> !line.contains("--recovery-kit"))
                         .findFirst()
                         .orElse(name)
                         .replaceAll(" [#|>] .*| -c \\S+", "")

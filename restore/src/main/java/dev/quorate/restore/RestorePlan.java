@@ -45,7 +45,7 @@ public record RestorePlan(RestorePoint point, RebuildOptions options) {
         base().encryption()
                 .ifPresent(seal ->
                         warnings.add(
-                                "The backup is encrypted for %s. Restoring it requires --identity FILE."
+                                "The backup is encrypted for %s. Restoring it requires --recovery-kit FILE or --identity FILE."
                                         .formatted(String.join(", ", seal.recipients()))));
         switch (options.bump()) {
             case RevisionBump.To(var served) ->

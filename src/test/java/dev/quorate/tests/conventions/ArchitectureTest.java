@@ -284,7 +284,7 @@ class ArchitectureTest {
                     # These check the key and the name, and drop the padding.
                     Pass.keep: DocumentScan SegmentFetcher
                     # A message may show only a key that is in the state, or that the operator has named.
-                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups
+                    VerifyingKey.fingerprint: AdoptionPlanner AdoptionService BackupInfo CatalogReader CertificateService ClusterRegistry Escrow FirstBackup KitFile KitReader KitRecord ManagerRecovery RecoveryCommand RegistrationService RunbookService SignedJson SigningKey SigningKeyRotation Successions UncoveredBackups
                     # URI finds no host in some names that etcdctl accepts. Use Urls for the URLs of etcd and S3.
                     URI.getHost: Urls Download KubeconfigReader ListenAddress
                     # One class decides whether a signature is trusted.

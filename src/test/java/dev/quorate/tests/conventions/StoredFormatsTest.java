@@ -50,6 +50,7 @@ class StoredFormatsTest {
                     "backup.schedule.ScheduleStatus",
                     "backup.status.ArchiveWatermark",
                     "backup.status.ArchiverHeartbeat",
+                    "app.status.model.DaemonRecipients",
                     "app.status.model.DataComparison",
                     "backup.status.LatestBackup",
                     "manager.apply.EndpointsHook$LastRun",

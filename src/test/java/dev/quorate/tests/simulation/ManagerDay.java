@@ -119,7 +119,7 @@ final class ManagerDay {
         loseSomeMembers();
 
         assertThat(story.run(story.day.recoverManager()).err())
-                .containsPattern("error: .*(is outdated|--trust does not name)");
+                .containsPattern("error: .*(is outdated|neither a kit nor --trust names)");
         put(current);
     }
 

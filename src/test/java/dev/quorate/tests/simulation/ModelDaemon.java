@@ -179,6 +179,7 @@ final class ModelDaemon {
             ModelPorts ports, AutomationService automation, StoredClusterState state)
             throws IOException, InterruptedException {
         ports.program.clock().pause(TASK_INTERVAL);
+        automation.recordRecipients(state);
         automation.updateEscrow(state);
         automation.checkInventory(state);
         Optional<Condition> probed =

@@ -376,6 +376,7 @@ final class SettingsDay {
                 .results()
                 .map(found -> filledIn(found.group(1)))
                 .filter(command -> !command.startsWith("cluster forget"))
+                .filter(command -> !command.contains("--recovery-kit FILE"))
                 .toList();
     }
 

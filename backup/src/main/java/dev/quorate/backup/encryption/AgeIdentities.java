@@ -26,6 +26,7 @@ import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 import javax.crypto.spec.SecretKeySpec;
 
@@ -43,13 +44,20 @@ public final class AgeIdentities {
     /// The files that are read again for each use.
     private final List<Path> followed;
 
+    /// The identities that are not from those files.
+    private final List<String> fixed;
+
     private AgeIdentities(List<RecipientStanzaReader> keys, List<String> texts) {
-        this(keys, texts, List.of());
+        this(keys, texts, List.of(), texts);
     }
 
     private AgeIdentities(
-            List<RecipientStanzaReader> keys, List<String> texts, List<Path> followed) {
+            List<RecipientStanzaReader> keys,
+            List<String> texts,
+            List<Path> followed,
+            List<String> fixed) {
         this.followed = followed;
+        this.fixed = List.copyOf(fixed);
         this.texts = List.copyOf(texts);
         this.keys = List.copyOf(keys);
     }
@@ -98,14 +106,27 @@ public final class AgeIdentities {
     /// Like [#read], but a changed file takes effect at the next use.
     public static AgeIdentities follow(Path... files) throws IOException {
         var first = read(files);
-        return new AgeIdentities(first.keys, first.texts, List.of(files));
+        return new AgeIdentities(first.keys, first.texts, List.of(files), List.of());
+    }
+
+    /// Returns these identities followed by the others.
+    public AgeIdentities and(AgeIdentities others) {
+        return new AgeIdentities(
+                concat(keys, others.keys),
+                concat(texts, others.texts),
+                concat(followed, others.followed),
+                concat(fixed, others.fixed));
+    }
+
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     /// Returns the identities that the followed files have now, or their first content while a file
     /// is unusable.
     private AgeIdentities current() {
         try {
-            return followed.isEmpty() ? this : read(followed.toArray(Path[]::new));
+            return followed.isEmpty() ? this : read(followed.toArray(Path[]::new)).and(of(fixed));
         } catch (IOException | OperatorException _) {
             return this;
         }

@@ -233,7 +233,8 @@ public record KeyHistory(
         }
 
         private static String encryptedFor(List<String> recipients) {
-            return "encrypted for %s; add --identity FILE".formatted(String.join(", ", recipients));
+            return "encrypted for %s; add --recovery-kit FILE or --identity FILE"
+                    .formatted(String.join(", ", recipients));
         }
 
         private void snapshot(Stored range) throws IOException, InterruptedException {

@@ -89,7 +89,9 @@ public final class EncryptionConfig {
                                 + " --encryption-config that has it";
         for (var version : versions.reversed()) {
             if (!version.opensWith(identities)) {
-                advice = "add --identity FILE with the escrow's identity, or " + PASS_FILE;
+                advice =
+                        "add --recovery-kit FILE, --identity FILE with the escrow's identity, or "
+                                + PASS_FILE;
                 continue;
             }
             for (var text : version.open(identities).encryptionConfigs()) {

@@ -308,8 +308,9 @@ public final class Escrow {
                         ErrorCode.WRONG_IDENTITY,
                         "it is encrypted for other recipients",
                         Remedy.check(
-                                "pass the identity of an escrow recipient with --identity FILE; it"
-                                        + " usually differs from the identity of the backups"));
+                                "pass the newest --recovery-kit, or the identity of an escrow"
+                                    + " recipient with --identity FILE; it usually differs from the"
+                                    + " identity of the backups"));
             }
             throw refused(
                     ErrorCode.ESCROW_DAMAGED,
@@ -321,11 +322,11 @@ public final class Escrow {
         if (!trusted.contains(signed.signer().fingerprint())) {
             throw refused(
                     ErrorCode.SIGNER_NOT_KNOWN,
-                    "it is signed by a key that --trust does not name",
+                    "it is signed by a key that neither a kit nor --trust names",
                     Remedy.check(
-                            "pass the fingerprint from your copy of the runbook with --trust"
-                                + " FINGERPRINT; if you did, the signing key was rotated since, or"
-                                + " the escrow is forged"));
+                            "pass the newest --recovery-kit, or the fingerprint from your copy of"
+                                + " the runbook with --trust FINGERPRINT; if you did, the signing"
+                                + " key was rotated since, or the escrow is forged"));
         }
         return new Opened(signed, sha256(bytes));
     }

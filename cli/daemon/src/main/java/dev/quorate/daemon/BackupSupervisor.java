@@ -117,6 +117,11 @@ final class BackupSupervisor implements AutoCloseable {
                                         ESCROW_INTERVAL,
                                         () -> automation.updateEscrow(cluster)),
                                 Worker.periodic(
+                                        "recipients",
+                                        name,
+                                        INVENTORY_INTERVAL,
+                                        () -> automation.recordRecipients(cluster)),
+                                Worker.periodic(
                                         "control-plane-files",
                                         name,
                                         FILES_INTERVAL,

@@ -337,6 +337,8 @@ final class ClusterSupervisor implements AutoCloseable {
     private void start(StoredClusterState state, String uid) throws IOException {
         var name = state.name();
         automation.prepareSpool(state);
+        // No condition may rest on the identities of the previous daemon.
+        automation.recordRecipients(state);
         var conditions = new ConditionMonitor(state, ConditionMonitor::log);
         // This daemon must know the previous daemon's alerts in order to resolve them.
         shared.ifPresent(_ -> notifier.update(state, conditions.active()));

@@ -1,8 +1,13 @@
 package dev.quorate.cli.admin;
 
 import dev.quorate.Subcommand;
+import dev.quorate.app.jobs.DaemonIdentities;
+import dev.quorate.app.kit.KitReader;
+import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.app.systemd.DaemonInstaller.Plan;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
@@ -14,6 +19,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
 
 /// Implements `daemon install`.
 @Command(
@@ -27,11 +34,13 @@ import java.io.IOException;
             "Needs root. Options are saved in daemon.yaml in the state directory. Run it again to"
                 + " change options or the credentials; other options stay, and local members keep"
                 + " running. --dry-run prints the changes and the unit.",
-            "--identity is needed only if backups are encrypted: for drills, and for the"
-                    + " dashboard's key sizes and restore plans."
+            "Scheduled drills, and the dashboard's key sizes and restore plans, need --recovery-kit"
+                + " or --identity if backups are encrypted. Of a kit, only the backup identity is"
+                + " saved, beside those of earlier kits."
         },
         footer = {
             "  quorate daemon install",
+            "  quorate daemon install --recovery-kit prod.kit",
             "  quorate daemon install --dry-run",
             "  quorate daemon install --listen 192.0.2.10:7380 --yes"
         })
@@ -50,13 +59,32 @@ public final class DaemonInstallCommand extends BaseCommand {
         // A daemon that works must not be replaced by one that exits at once.
         var config = DaemonConfig.read(clusters().managerState().root());
         var wanted = server.or(config);
-        var _ = server.load(wanted);
+        for (String file : wanted.identities()) {
+            if (KitReader.isKit(Path.of(file))) {
+                throw usageError(
+                        "the identity file %s is a recovery kit, which the daemon must not keep; pass it with --recovery-kit"
+                                .formatted(file));
+            }
+        }
+        Optional<RecoveryKit> kit = givenKit();
+        if (kit.isPresent()) {
+            // Refuses the kit of another cluster with the same name.
+            var _ = services().kitReader().isInState(kit.get(), terminal);
+        }
+        AgeIdentities identities =
+                services()
+                        .daemonIdentities()
+                        .load(wanted.identities())
+                        .and(kit.map(DaemonIdentities::of).orElse(AgeIdentities.NONE));
+        var _ = server.load(wanted, identities);
         var installer = services().daemonInstaller();
         var plan = installer.plan(config, wanted, !noCredentials);
+        installer.warnOfSshAgent(plan, terminal);
         if (options.dryRun) {
             describe(plan);
             plan.alerting().lines().forEach(terminal::note);
             plan.alerting().warn(terminal);
+            warnOfDrills(plan, identities);
             terminal.print(plan, output.format, _ -> terminal.data(plan.unit().stripTrailing()));
             return ExitCode.DONE;
         }
@@ -67,13 +95,30 @@ public final class DaemonInstallCommand extends BaseCommand {
                 plan.variables().isEmpty()
                         ? "Install and start the daemon"
                         : "Copy the credentials, and install and start the daemon");
+        if (kit.isPresent()) {
+            services().daemonIdentities().save(kit.get());
+        }
         try (var _ =
                 terminal.task(
                         "Waiting for the daemon to reach each cluster and its backup store")) {
             installer.install(plan, options.timeout);
         }
+        if (kit.isPresent()) {
+            terminal.note(
+                    "Saved only the kit's backup identity. Move the recovery kit off this machine"
+                            + " now.");
+        }
+        warnOfDrills(plan, identities);
         terminal.print(plan, output.format, this::printText);
         return ExitCode.DONE;
+    }
+
+    private void warnOfDrills(Plan plan, AgeIdentities identities) throws IOException {
+        for (String cluster : plan.clusters()) {
+            services()
+                    .daemonIdentities()
+                    .warnOfDrills(cluster, DaemonRecipients.of(identities), terminal());
+        }
     }
 
     private void describe(Plan plan) {
@@ -88,6 +133,11 @@ public final class DaemonInstallCommand extends BaseCommand {
                     "Credentials  %s (mode 0600): %s"
                             .formatted(
                                     plan.credentialsFile(), String.join(", ", plan.variables())));
+        }
+        if (givenKit().isPresent()) {
+            terminal.note(
+                    "Identity     %s (mode 0600): opens the backups, but not the escrow"
+                            .formatted(services().daemonIdentities().fileFor(givenKit().get())));
         }
         if (plan.variables().contains("AWS_SESSION_TOKEN")) {
             terminal.warning(

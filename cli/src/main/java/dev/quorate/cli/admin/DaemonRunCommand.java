@@ -4,7 +4,10 @@ import dev.quorate.MonotonicClock;
 import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Errors;
 import dev.quorate.app.adoption.RegistrationService;
+import dev.quorate.app.jobs.DaemonIdentities;
 import dev.quorate.app.notify.DaemonConfig;
+import dev.quorate.app.notify.DaemonOptions;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ServerOptions;
 import dev.quorate.cli.option.YesOption;
@@ -46,8 +49,9 @@ import java.util.Optional;
             "With --spec and --signing-key, the daemon needs no persistent state. It starts while"
                 + " etcd or the backup store is down, and continues the backups that the same key"
                 + " has signed.",
-            "--identity is needed only if backups are encrypted: for drills, and for the"
-                + " dashboard's key sizes and restore plans. Options override those in daemon.yaml."
+            "Scheduled drills, and the dashboard's key sizes and restore plans, need --recovery-kit"
+                    + " or --identity if backups are encrypted. Of a kit, the daemon uses only the"
+                    + " backup identity. Options override those in daemon.yaml."
         },
         footer = {
             "  quorate daemon run",
@@ -89,7 +93,7 @@ public final class DaemonRunCommand extends BaseCommand {
                 json ? LogFormat.JSON : LogFormat.TEXT,
                 spec.findOption("--verbose").<Boolean>getValue());
         try {
-            return run(server.load(options));
+            return run(server.load(options, identities(options)));
         } catch (IOException | RuntimeException problem) {
             if (!json || problem instanceof ParameterException) {
                 throw problem;
@@ -98,6 +102,13 @@ public final class DaemonRunCommand extends BaseCommand {
             DaemonLog.failed(failure.withRemedy(forSameStore(failure.remedy())));
             return failure.failure().exitCode();
         }
+    }
+
+    private AgeIdentities identities(DaemonOptions options) throws IOException {
+        return services()
+                .daemonIdentities()
+                .load(options.identities())
+                .and(givenKit().map(DaemonIdentities::of).orElse(AgeIdentities.NONE));
     }
 
     private int run(ServerOptions.Loaded loaded) throws IOException, InterruptedException {

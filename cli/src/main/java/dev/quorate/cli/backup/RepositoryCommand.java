@@ -39,7 +39,7 @@ abstract class RepositoryCommand extends BaseCommand {
 
     /// Opens the repository of a cluster in the state directory.
     final BackupScope.Writable openForWriting() throws IOException {
-        if (!trust.fingerprints().isEmpty()) {
+        if (!trust.arguments().isEmpty()) {
             throw usageError(
                     "--trust cannot be used here: a command that changes the store trusts only the"
                             + " cluster's own key");

@@ -386,4 +386,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     private void note(String text) {
         terminal().remark(Text.printable(text));
     }
+
+    @Override
+    protected boolean storesSpec() {
+        return true;
+    }
 }

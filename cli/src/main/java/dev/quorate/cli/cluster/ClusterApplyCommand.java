@@ -224,4 +224,9 @@ public final class ClusterApplyCommand extends ChangeCommand {
             terminal.next(Subcommand.MEMBER_RESTART.on(cluster));
         }
     }
+
+    @Override
+    protected boolean storesSpec() {
+        return true;
+    }
 }

@@ -410,4 +410,9 @@ public final class ClusterCreateCommand extends ChangeCommand {
             throw usageError("NAME: " + malformed.getMessage());
         }
     }
+
+    @Override
+    protected boolean storesSpec() {
+        return true;
+    }
 }

@@ -7,6 +7,7 @@ import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.status.FactReader;
 import dev.quorate.app.status.model.BackupStatus;
@@ -39,6 +40,7 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     private @Nullable Environment environment;
     private @Nullable Services services;
     private boolean unverified;
+    private Optional<RecoveryKit> kit = Optional.empty();
 
     /// Sets the environment. The command tree calls this before the command runs.
     public final BaseCommand in(Environment environment) {
@@ -60,6 +62,28 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
         return services;
     }
 
+    /// Returns false if the command's store options do not select an existing cluster's backups.
+    protected boolean takesKit() {
+        return true;
+    }
+
+    /// Returns whether a kit's store and fingerprint apply even if the state has its cluster.
+    protected boolean replacesState() {
+        return false;
+    }
+
+    /// Reads the recovery kit, if one was given. This is called before the command runs.
+    public final void readKit() throws IOException {
+        for (KitInput option : KitInput.mixins(spec, KitInput.class).toList()) {
+            kit = option.supply(this);
+        }
+    }
+
+    /// Returns the recovery kit that [#readKit] has read.
+    protected final Optional<RecoveryKit> givenKit() {
+        return kit;
+    }
+
     protected final Clusters clusters() {
         return services().clusters();
     }
@@ -69,6 +93,12 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
     protected boolean changesState() {
         var dryRun = spec.findOption("--dry-run");
         return dryRun != null && !dryRun.<Boolean>getValue();
+    }
+
+    /// Returns whether the command stores a spec from the operator, whose settings may be certain
+    /// to fail in the daemon.
+    protected boolean storesSpec() {
+        return false;
     }
 
     /// Reports outdated recovery kits, updates the escrows, and closes what [#services] has opened.
@@ -86,6 +116,9 @@ public abstract class BaseCommand implements Callable<Integer>, StoreOptions.Con
                             RecoveryKits.reportOutdated(state, terminal());
                             services().escrows(state).updateAll(terminal());
                         });
+                if (storesSpec() && services.clusters().openedState().isPresent()) {
+                    services.daemonIdentities().warnOfDrills(terminal());
+                }
             }
         } finally {
             services.clusters().close();

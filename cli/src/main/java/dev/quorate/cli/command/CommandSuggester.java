@@ -2,13 +2,15 @@ package dev.quorate.cli.command;
 
 import dev.quorate.OperatorException;
 import dev.quorate.RemedyRenderer;
+import dev.quorate.RemedyRenderer.KitStatus;
 import dev.quorate.ShellText;
+import dev.quorate.app.Clusters;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.manager.control.Cluster;
 
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 import java.io.IOException;
@@ -31,7 +33,17 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     /// Returns the quoted arguments without the options that answer or suppress a prompt. A
     /// suggested command may run much later, when its plan has changed, so it must ask again.
     String argumentsWithout(Set<String> options) {
-        return ShellText.arguments(wordsWithout(options)).strip();
+        List<String> words = wordsWithout(options);
+        // Journals and locks store the result. The renderer puts the path back.
+        for (int i = 0; i < words.size() && recoveryKit().isPresent(); i++) {
+            if (words.get(i).startsWith(KitInput.NAME + "=")) {
+                words.set(i, KitInput.NAME);
+                words.add(i + 1, "FILE");
+            } else if (words.get(i).equals(KitInput.NAME)) {
+                words.set(i + 1, "FILE");
+            }
+        }
+        return ShellText.arguments(words).strip();
     }
 
     /// @param options the options with a value to omit as well
@@ -96,25 +108,43 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
     }
 
     RemedyRenderer rendererForSameStore() {
-        return storeOptions(commandLine.getCommandSpec())
+        return KitInput.mixins(commandLine.getCommandSpec(), StoreOptions.class)
                 .findFirst()
                 .map(store -> renderer(store.location(), store.timeArguments()))
                 .orElseGet(this::renderer);
     }
 
-    /// Returns the store options of a command, searching its mixins recursively. The options may be
-    /// a mixin of another mixin.
-    private static Stream<StoreOptions> storeOptions(CommandSpec spec) {
-        if (spec.userObject() instanceof StoreOptions store) {
-            return Stream.of(store);
-        }
-        return spec.mixins().values().stream().flatMap(CommandSuggester::storeOptions);
+    @Override
+    public boolean concerns(String cluster) {
+        return namedCluster().map(cluster::equals).orElse(true);
+    }
+
+    /// Returns the value of `-c`, which may be from a recovery kit.
+    private Optional<String> namedCluster() {
+        OptionSpec option = commandLine.getCommandSpec().findOption("--cluster");
+        return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
     }
 
     @Override
-    public boolean concerns(String cluster) {
-        List<String> named = given("--cluster");
-        return named.isEmpty() || named.getLast().equals(cluster);
+    public Optional<String> recoveryKit() {
+        return given(KitInput.NAME).stream().skip(1).findFirst();
+    }
+
+    @Override
+    public boolean readsKit() {
+        return KitInput.mixins(commandLine.getCommandSpec(), KitInput.class).findAny().isPresent();
+    }
+
+    @Override
+    public KitStatus kitStatus(Optional<String> name) {
+        Clusters clusters = environment.services().clusters();
+        try (Cluster cluster = clusters.open(name.or(this::namedCluster).orElse(null))) {
+            return cluster.state().hasRecoveryKit() ? KitStatus.WRITTEN : KitStatus.NONE;
+        } catch (OperatorException | IOException _) {
+            return KitStatus.UNKNOWN;
+        } finally {
+            clusters.close();
+        }
     }
 
     private List<String> identities() {

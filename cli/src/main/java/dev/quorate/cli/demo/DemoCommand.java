@@ -98,6 +98,12 @@ public final class DemoCommand extends BaseCommand {
         this.commandLines = commandLines;
     }
 
+    /// Returns false, because the demo writes to its store and then clears it.
+    @Override
+    protected boolean takesKit() {
+        return false;
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException, EtcdException {
         var address = store.addressForWriting(spec.commandLine());

@@ -135,11 +135,11 @@ abstract class ObjectCommand extends BaseCommand {
     }
 
     final void refuseBackupOptions() {
-        if (Stream.of("--cluster", "--store", "--identity", "--trust")
+        if (Stream.of("--cluster", "--store", "--identity", "--trust", "--recovery-kit")
                 .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
             throw usageError(
-                    "--from-file cannot be used with -c, --store, --identity or --trust, which"
-                            + " select a cluster's backups");
+                    "--from-file cannot be used with -c, --store, --identity, --trust or"
+                            + " --recovery-kit, which select a cluster's backups");
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.quorate.cli.option;
 
+import dev.quorate.RemedyRenderer;
 import dev.quorate.backup.encryption.AgeIdentities;
 
 import picocli.CommandLine.IDefaultValueProvider;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /// The option that supplies private keys for encrypted backups.
 public final class IdentityOption {
@@ -27,6 +27,8 @@ public final class IdentityOption {
                     "Identity file from age-keygen that decrypts the backups (default:"
                             + " QUORATE_IDENTITY). Repeatable.")
     private List<Path> files = new ArrayList<>();
+
+    private AgeIdentities ofKit = AgeIdentities.NONE;
 
     /// Returns the provider that takes this option's default from `QUORATE_IDENTITY`.
     public static IDefaultValueProvider defaults(Map<String, String> variables) {
@@ -43,13 +45,24 @@ public final class IdentityOption {
         return List.copyOf(files);
     }
 
-    /// Returns the option as command-line arguments, if it was given.
+    /// Adds the identities of a recovery kit.
+    public void addFromKit(AgeIdentities identities) {
+        ofKit = identities;
+    }
+
+    /// Returns the option as command-line arguments, if it was given. A kit has a placeholder for
+    /// its path, because journals store these arguments.
     public List<String> arguments() {
-        return files.stream().flatMap(file -> Stream.of("--identity", file.toString())).toList();
+        var arguments = new ArrayList<String>();
+        if (ofKit.any()) {
+            arguments.addAll(RemedyRenderer.UNKNOWN_KIT);
+        }
+        files.forEach(file -> arguments.addAll(List.of("--identity", file.toString())));
+        return arguments;
     }
 
     public AgeIdentities identities() throws IOException {
-        return AgeIdentities.read(files.toArray(Path[]::new));
+        return AgeIdentities.read(files.toArray(Path[]::new)).and(ofKit);
     }
 
     /// Rejects a key before any message, suggested command or journal entry can repeat it.

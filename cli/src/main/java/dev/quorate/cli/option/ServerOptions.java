@@ -82,7 +82,8 @@ public final class ServerOptions {
             AgeIdentities identities,
             Optional<ServerCertificate> certificate) {}
 
-    public Loaded load(DaemonOptions options) throws IOException {
+    /// @param identities those of [DaemonOptions#identities], and all others that the daemon has
+    public Loaded load(DaemonOptions options, AgeIdentities identities) throws IOException {
         ListenAddress address;
         try {
             address = options.listen().map(ListenAddress::parse).orElse(ListenAddress.DEFAULT);
@@ -93,8 +94,7 @@ public final class ServerOptions {
         var tls = options.tls().orElse(null);
         return new Loaded(
                 address,
-                AgeIdentities.follow(
-                        options.identities().stream().map(Path::of).toArray(Path[]::new)),
+                identities,
                 tls == null
                         ? Optional.empty()
                         : Optional.of(

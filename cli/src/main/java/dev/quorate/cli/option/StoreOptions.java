@@ -82,6 +82,7 @@ public final class StoreOptions {
     @Nullable String storageClass;
 
     private Optional<Instant> time = Optional.empty();
+    private Optional<StoreAddress> ofKit = Optional.empty();
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec command;
@@ -113,9 +114,15 @@ public final class StoreOptions {
         }
     }
 
-    /// Returns the address given with `--store`, or the spec's address with `--store-time`, if any.
+    /// Sets the store of a recovery kit, which applies without `--store`.
+    public void defaultFromKit(StoreAddress address) {
+        ofKit = Optional.of(address);
+    }
+
+    /// Returns the address given with `--store`, or else the kit's, or else the spec's address with
+    /// `--store-time`, if any.
     public Optional<StoreAddress> address(CommandLine commandLine) throws IOException {
-        var address = given(commandLine).map(Stores::complete);
+        var address = given(commandLine).map(Stores::complete).or(() -> ofKit);
         if (address.isEmpty()
                 && time.isPresent()
                 && commandLine.getCommand() instanceof Configured configured) {
@@ -126,6 +133,11 @@ public final class StoreOptions {
                                     cluster == null ? null : cluster.getValue()));
         }
         return address.map(each -> each.asOf(time));
+    }
+
+    /// Returns the address given with `--store`, or else another one, as of `--store-time`.
+    public StoreAddress addressOr(StoreAddress otherwise, CommandLine commandLine) {
+        return given(commandLine).map(Stores::complete).orElse(otherwise).asOf(time);
     }
 
     /// Returns the store of [#address], or else the configured one.

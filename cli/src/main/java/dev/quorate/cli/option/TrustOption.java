@@ -23,8 +23,15 @@ public final class TrustOption {
                             + " state directory. Repeatable.")
     private List<String> fingerprints = new ArrayList<>();
 
+    private List<String> ofKit = List.of();
+
+    /// Adds the fingerprint of a recovery kit.
+    public void addFromKit(String fingerprint) {
+        ofKit = List.of(fingerprint);
+    }
+
     public List<String> fingerprints() {
-        return List.copyOf(fingerprints);
+        return Stream.concat(fingerprints.stream(), ofKit.stream()).distinct().toList();
     }
 
     /// Returns the option as command-line arguments, if it was given.
@@ -37,7 +44,7 @@ public final class TrustOption {
     /// @param name null for the only cluster in the state directory
     public BackupScope open(Repositories repositories, @Nullable String name, StoreChoice store)
             throws IOException {
-        return repositories.openForReading(name, store).trusting(fingerprints);
+        return repositories.openForReading(name, store).trusting(fingerprints());
     }
 
     /// Returns the arguments for suggested commands. They never name a key from the store.

@@ -1,12 +1,17 @@
 package dev.quorate.cli.restore;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
 import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.restore.DrillResult;
+import dev.quorate.app.restore.KitCheck;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.command.BaseCommand;
@@ -21,6 +26,8 @@ import dev.quorate.cli.option.TargetOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.plan.RestoreTarget;
@@ -52,10 +59,15 @@ import java.util.stream.Stream;
                 + " escrow's --identity, the drill fails unless the saved keys decrypt the objects"
                 + " that are encrypted at rest.",
             "Then runs the preflight of an in-place restore, and exits with code 3 if a"
-                    + " prerequisite is missing. An installation that only backs up needs none."
+                    + " prerequisite is missing. An installation that only backs up needs none.",
+            "With --recovery-kit, first checks that the kit alone finds, trusts and opens the"
+                + " newest backup and the escrow, and exits with code 3 if it cannot open an older"
+                + " backup. That needs no state. Without one, the result is not saved, and there is"
+                + " no preflight."
         },
         footer = {
             "  quorate dr drill -c prod",
+            "  quorate dr drill --recovery-kit prod.kit",
             "  quorate dr drill -c prod --to-time now-1h --members 3"
         })
 public final class DrDrillCommand extends BaseCommand {
@@ -85,6 +97,10 @@ public final class DrDrillCommand extends BaseCommand {
     @Mixin private OutputOptions output;
     @Mixin YesOption yes;
 
+    private record Result(
+            @JsonUnwrapped DrillResult drill,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<KitCheck.Result> recoveryKit) {}
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (!MEMBERS.contains(members)) {
@@ -96,13 +112,12 @@ public final class DrDrillCommand extends BaseCommand {
                         : target.target(
                                 Optional.empty(), services().clock().instant(), spec.commandLine());
         var terminal = terminal();
+        String name = option.required();
+        Optional<KitCheck.Result> kit = checkKit();
         try (var scope =
-                services()
-                        .repositories()
-                        .openForWriting(option.required(), store.choice(spec.commandLine()))
+                trust.open(services().repositories(), name, store.choice(spec.commandLine()))
                         .withIdentities(identity.identities())
-                        .choosing(history.choice())
-                        .trusting(trust.fingerprints())) {
+                        .choosing(history.choice())) {
             var service = services().drills(scope);
             var plan = service.plan(wanted, terminal);
             var point = plan.restore().point();
@@ -116,9 +131,9 @@ public final class DrDrillCommand extends BaseCommand {
             Duration planning = services().commandTime();
             var drill = service.run(plan, members, timeout, caller(), terminal);
             terminal.print(
-                    DrillResult.of(drill),
+                    new Result(DrillResult.of(drill), kit),
                     output.format,
-                    result -> DrillView.lines(result).forEach(terminal::data));
+                    result -> DrillView.lines(result.drill()).forEach(terminal::data));
             // The result is printed first, because the backup store may have become unreachable.
             try {
                 service.record(plan, drill);
@@ -129,11 +144,31 @@ public final class DrDrillCommand extends BaseCommand {
             if (!drill.passed()) {
                 return Failure.MISMATCH.exitCode();
             }
-            int code = checkInPlace(scope, plan.restore());
+            int code = ExitCode.DONE;
+            if (scope.cluster().isPresent()) {
+                code = checkInPlace(scope.cluster().get(), plan.restore());
+            }
             terminal.note(
                     DrillView.totalTime(DrillResult.of(drill), planning, services().commandTime()));
-            return unreadable ? ExitCode.WARNINGS : code;
+            boolean kitIncomplete = kit.isPresent() && !kit.get().complete();
+            return unreadable || kitIncomplete ? ExitCode.WARNINGS : code;
         }
+    }
+
+    /// Checks and reports the recovery kit, if one was given.
+    private Optional<KitCheck.Result> checkKit() throws IOException {
+        if (givenKit().isEmpty()) {
+            return Optional.empty();
+        }
+        RecoveryKit kit = givenKit().get();
+        StoreAddress address =
+                store.addressOr(services().kitReader().store(kit), spec.commandLine());
+        KitCheck.Result result = services().kitCheck().check(kit, address, terminal());
+        if (!output.format.document()) {
+            DrillView.lines(result).forEach(terminal()::data);
+        }
+        result.warnings().forEach(terminal()::warning);
+        return Optional.of(result);
     }
 
     /// Suggests what to do about Kubernetes objects, and returns whether any is undecodable.
@@ -177,11 +212,10 @@ public final class DrDrillCommand extends BaseCommand {
         return found.undecodable() > 0;
     }
 
-    private int checkInPlace(BackupScope.Writable scope, RestorePlan drilled)
-            throws InterruptedException {
+    private int checkInPlace(Cluster cluster, RestorePlan drilled) throws InterruptedException {
         Optional<RestoreReadiness> result;
         try {
-            result = services().readiness().checkFully(scope.owner(), drilled, terminal());
+            result = services().readiness().checkFully(cluster, drilled, terminal());
         } catch (OperatorException | IOException failed) {
             throw new AfterOutputException(failed);
         }

@@ -1,7 +1,9 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Text;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.takeover.ManagerRecovery;
 import dev.quorate.app.takeover.ManagerTakeover;
@@ -19,6 +21,7 @@ import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.spec.codec.SpecDiff;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.SettingsConfirmation;
 
 import org.jspecify.annotations.Nullable;
@@ -37,17 +40,18 @@ import java.util.List;
         name = "recover-manager",
         description = {
             "Recover Quorate's state on a new machine from the escrow",
-            "Needs --store, the --identity of an escrow recipient, and the signing key's"
-                + " fingerprint in --trust. Checks the escrow's signature, writes the spec, the CAs"
-                + " and the keys, claims the hosts and the store, and shows the status. Any other"
-                + " manager can then no longer change the cluster. Existing state is replaced only"
-                + " if it is outdated.",
+            "Needs the --recovery-kit. Without one, it needs --store, the --identity of an escrow"
+                + " recipient, and the signing key's fingerprint in --trust. Checks the escrow's"
+                + " signature, writes the spec, the CAs and the keys, claims the hosts and the"
+                + " store, and shows the status. Any other manager can then no longer change the"
+                + " cluster. Existing state is replaced only if it is outdated.",
             "An escrow that is older than the hosts or the backups needs --override"
                     + " newer-settings.",
             "Exits with 0 even if the cluster is down, and with 3 if one of several trusted"
                     + " clusters has an unusable escrow."
         },
         footer = {
+            "  quorate dr recover-manager --recovery-kit prod.kit",
             "  quorate dr recover-manager --store s3://etcd-backups --identity recovery.txt"
                     + " --trust SHA256:..."
         })
@@ -83,8 +87,9 @@ public final class DrRecoverManagerCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var address = store.address(spec.commandLine());
-        if (address.isEmpty() || identity.files().isEmpty() || trust.fingerprints().isEmpty()) {
-            throw usageError("--store, --identity and --trust are required");
+        if (address.isEmpty() || identity.arguments().isEmpty() || trust.fingerprints().isEmpty()) {
+            throw usageError(
+                    "either --recovery-kit, or --store, --identity and --trust are required");
         }
         var terminal = terminal();
         var service =
@@ -101,9 +106,12 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                     "Skipped cluster \"%s\": %s".formatted(skipped.name(), skipped.problem()));
             terminal.next(skipped.remedy());
         }
-        plan.clusters()
-                .forEach(candidate ->
-                        ClusterTakeOverCommand.printPlan(terminal, candidate.takeover()));
+        for (var candidate : plan.clusters()) {
+            ClusterTakeOverCommand.printPlan(terminal, candidate.takeover());
+            candidate
+                    .missingSshKeys()
+                    .forEach(warning -> terminal.warning(Text.printable(warning)));
+        }
         var confirmed = new LinkedHashMap<ManagerRecovery.Candidate, SettingsConfirmation>();
         for (var candidate : plan.clusters()) {
             confirmed.put(candidate, confirm(candidate.takeover()));
@@ -127,8 +135,28 @@ public final class DrRecoverManagerCommand extends BaseCommand {
                 output.format,
                 _ -> recovered.forEach(this::print));
         alerting.warn(terminal);
+        if (!change.dryRun) {
+            reviewKit();
+            suggestDaemon();
+        }
         var failed = plan.skipped().stream().anyMatch(ManagerRecovery.Skipped::failed);
         return failed ? ExitCode.WARNINGS : ExitCode.DONE;
+    }
+
+    /// Records the kit, and reports if a new signing key or another store has outdated it.
+    private void reviewKit() throws IOException {
+        ManagerState state = clusters().managerState();
+        if (givenKit().isPresent()) {
+            services().kitReader().recordIfUnknown(givenKit().get());
+        }
+        RecoveryKits.reportOutdated(state, terminal());
+    }
+
+    private void suggestDaemon() throws IOException {
+        boolean suggested = services().daemonIdentities().warnOfDrills(terminal());
+        if (!suggested && !services().daemonStatus().status(terminal()).running()) {
+            terminal().next(Remedy.startDaemon());
+        }
     }
 
     private SettingsConfirmation confirm(TakeoverPlan takeover) throws IOException {
@@ -160,6 +188,11 @@ public final class DrRecoverManagerCommand extends BaseCommand {
     @Override
     protected boolean changesState() {
         return false;
+    }
+
+    @Override
+    protected boolean replacesState() {
+        return true;
     }
 
     private void print(ManagerRecovery.Recovered cluster) {

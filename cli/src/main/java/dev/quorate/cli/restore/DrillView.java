@@ -2,6 +2,7 @@ package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
 import dev.quorate.app.restore.DrillResult;
+import dev.quorate.app.restore.KitCheck;
 import dev.quorate.cli.output.Table;
 
 import java.time.Duration;
@@ -28,6 +29,24 @@ final class DrillView {
             lines.add(
                     "Keys compared in %s. The scratch cluster was removed."
                             .formatted(Text.duration(drill.seconds().compare())));
+        }
+        return lines;
+    }
+
+    static List<String> lines(KitCheck.Result kit) {
+        var lines = new ArrayList<String>();
+        lines.add("The recovery kit opens the newest backup and the escrow in " + kit.store());
+        lines.add("  Newest backup  " + kit.newestBackup());
+        lines.add("  Escrow         written " + Text.time(kit.escrowWrittenAt()));
+        lines.add(
+                "  Retained       opens %d of %s"
+                        .formatted(
+                                kit.opened(),
+                                Text.count(kit.opened() + kit.unopened().size(), "backup")));
+        for (KitCheck.Unopened each : kit.unopened()) {
+            lines.add(
+                    "  Cannot open    %s: %s"
+                            .formatted(each.backup(), Text.printable(each.reason())));
         }
         return lines;
     }

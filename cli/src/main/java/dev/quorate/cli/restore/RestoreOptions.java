@@ -127,12 +127,12 @@ final class RestoreOptions {
                         .map(text -> EtcdVersionOption.parse(text, commandLine));
         var destination = destination(commandLine);
         if (target.fromFile != null
-                && Stream.of("--cluster", "--store", "--identity", "--trust")
+                && Stream.of("--cluster", "--store", "--identity", "--trust", "--recovery-kit")
                         .anyMatch(commandLine.getParseResult()::hasMatchedOption)) {
             throw new ParameterException(
                     commandLine,
-                    "--from-file cannot be used with -c, --store, --identity or --trust, which"
-                            + " select a cluster's backups");
+                    "--from-file cannot be used with -c, --store, --identity, --trust or"
+                            + " --recovery-kit, which select a cluster's backups");
         }
         return new RestoreRequest(
                 target(now, commandLine), destination, etcdVersion, noBump, keepHistory);

@@ -172,4 +172,9 @@ public final class RestoreRunCommand extends TargetCommand {
                                                                 : "ETCDCTL_API=3 etcdctl",
                                                         ShellText.quoted(file)))));
     }
+
+    @Override
+    protected boolean storesSpec() {
+        return !inPlace;
+    }
 }

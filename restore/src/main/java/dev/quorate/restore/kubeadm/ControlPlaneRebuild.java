@@ -279,7 +279,8 @@ public final class ControlPlaneRebuild {
                 notes.add(
                         "The control plane files have changed since this point. If an encryption"
                             + " key was retired since, the restored Secrets are unreadable. With"
-                            + " the escrow's --identity, Quorate adds the keys that they need.");
+                            + " --recovery-kit or the escrow's --identity, Quorate adds the keys"
+                            + " that they need.");
             }
         }
         return configs;

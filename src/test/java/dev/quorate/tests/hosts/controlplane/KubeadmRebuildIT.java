@@ -132,7 +132,7 @@ public class KubeadmRebuildIT {
             throws Exception {
         var get = "kube get secret/early -c prod --show-secrets --to-snapshot " + backup;
         assertThat(run(lost, get).expect(3).err())
-                .contains("aescbc key \"key1\"; add --identity FILE");
+                .contains("aescbc key \"key1\"; add --recovery-kit FILE, --identity FILE");
         assertThat(run(lost, get + identity).expect(0).out()).contains("ZWFybHk=");
     }
 

@@ -143,7 +143,7 @@ final class Operator {
                 offered.add(STATUS);
             } else if (line.startsWith("mv ")) {
                 filled(line).ifPresent(offered::add);
-            } else if (line.startsWith("quorate ") && !line.contains("  # or ")) {
+            } else if (line.startsWith("quorate ") && !isAlternative(line)) {
                 filled(line.replaceFirst("^quorate ", "").replaceFirst("  #.*", ""))
                         .ifPresent(offered::add);
             }
@@ -152,6 +152,11 @@ final class Operator {
             }
         }
         return offered;
+    }
+
+    /// This operator has no recovery kit, so the form without one is the first choice.
+    private static boolean isAlternative(String line) {
+        return line.contains("  # or ") && !line.endsWith("  # or without a kit");
     }
 
     /// Returns empty if the operator has no value for a placeholder.

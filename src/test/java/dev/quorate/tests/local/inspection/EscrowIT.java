@@ -68,7 +68,11 @@ class EscrowIT {
         var pki = old.stateRoot().resolve("clusters/dev/pki");
         MemberProcess.killAll(root);
         DurableFiles.deleteTree(root.resolve("data"));
-        run(next, "cluster status").expectRefusal(5, "quorate dr recover-manager --store URL");
+        run(next, "cluster status")
+                .expectRefusal(
+                        5,
+                        "quorate dr recover-manager --recovery-kit FILE",
+                        "quorate dr recover-manager --store URL");
 
         var recovered = recover(trust).expect(0);
 

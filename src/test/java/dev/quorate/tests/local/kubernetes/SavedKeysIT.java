@@ -92,7 +92,7 @@ class SavedKeysIT {
                             "Control plane files: h1 saved",
                             "only with a key that the newest saved files no longer have");
             assertThat(run(get).expect(3).err())
-                    .contains("aescbc key \"key1\"; add --identity FILE");
+                    .contains("aescbc key \"key1\"; add --recovery-kit FILE, --identity FILE");
             assertThat(run(get + identity).expect(0).out()).contains(PASSWORD);
             assertThat(run("kube list secrets -c prod -l tier=data" + identity).expect(0).out())
                     .contains("secrets/db");

@@ -259,6 +259,35 @@ class S3EnvironmentIT {
     }
 
     @Test
+    void kitReachesTheStoreOnAMachineWithoutItsCaFile(@TempDir Path files) throws Exception {
+        Path ca = Files.copy(certificate.pemFile(), files.resolve("ca.pem"));
+        Path spec = files.resolve("dev.yaml");
+        Files.writeString(
+                spec,
+                """
+                apiVersion: quorate.dev/v1
+                kind: EtcdCluster
+                metadata: {name: dev}
+                spec:
+                  version: 3.6.16
+                  members: 1
+                  hosts: [{name: a, local: true}]
+                  backup:
+                    store: s3://backups/kit
+                    s3: {endpoint: "%s", region: us-east-1, pathStyle: true, caFile: %s}
+                """
+                        .formatted(tls.endpoint(), ca));
+        String kit = " --yes --recovery-kit " + files.resolve("dev.kit");
+        run(KEYS, "cluster create -f " + spec + kit).expect(0);
+        Files.delete(ca);
+        String elsewhere = KEYS + "QUORATE_HOME=" + files.resolve("home");
+
+        run(elsewhere, "dr recover-manager" + kit).expect(0);
+
+        run(elsewhere, "backup now -c dev").expect(0);
+    }
+
+    @Test
     void namesVariableThatHoldsTheSetting() throws Exception {
         var command = "backup list --store s3://backups/empty --s3-path-style";
 

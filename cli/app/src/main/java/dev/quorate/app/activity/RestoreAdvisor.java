@@ -210,8 +210,8 @@ final class RestoreAdvisor {
                 .flatMap(each -> each.objects().stream())
                 .anyMatch(key -> key.resource().equals("secrets"))) {
             notes.add(
-                    "If Kubernetes encrypts Secrets at rest, add --identity FILE with the escrow's"
-                            + " identity, or --encryption-config FILE.");
+                    "If Kubernetes encrypts Secrets at rest, add --recovery-kit FILE, --identity"
+                            + " FILE with the escrow's identity, or --encryption-config FILE.");
         }
         if (incidents.isEmpty() || incidents.size() > BURSTS_MAX) {
             commands.add(

@@ -288,6 +288,17 @@ public final class AutomationService {
         }
     }
 
+    /// See [Jobs#recordRecipients]. A failure is logged.
+    public void recordRecipients(StoredClusterState state) {
+        try {
+            if (stateAvailable()) {
+                jobs.recordRecipients(state);
+            }
+        } catch (OperatorException | IOException e) {
+            LOG.atDebug().log("cannot record the daemon's recipients", e);
+        }
+    }
+
     /// Saves the control plane files that have changed. A failure is logged; the status reports it
     /// too.
     public void saveControlPlaneFiles(StoredClusterState state) throws InterruptedException {

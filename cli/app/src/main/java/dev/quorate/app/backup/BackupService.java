@@ -213,7 +213,9 @@ public final class BackupService {
         var manifest = backup.source().manifest();
         requireSignedBy(scope.requireSigner(), backup);
         if (manifest.encryption().isPresent() && !scope.identities().any()) {
-            progress.note("The backup is encrypted. Use --identity FILE to show its contents.");
+            progress.note(
+                    "The backup is encrypted. Use --recovery-kit FILE or --identity FILE to show"
+                            + " its contents.");
             return Optional.empty();
         }
         var scratch = scope.scratch();

@@ -55,13 +55,18 @@ public final class Repositories {
                     || store instanceof StoreChoice.Configured) {
                 throw failed;
             }
-            return openStoreOnly(ManagerState.open(clusters.stateRoot()), label(name), store);
+            return openWithoutState(name, store);
         }
         if (name == null || managerState.cluster(label(name)).isPresent()) {
             return BackupScope.at(
                     stores, clusters.registry().withBackups(clusters.open(name)), store);
         }
         return openStoreOnly(managerState, name, store);
+    }
+
+    /// Opens a repository as a machine without a state does, even if the state has the cluster.
+    public BackupScope openWithoutState(String name, StoreChoice store) throws IOException {
+        return openStoreOnly(ManagerState.open(clusters.stateRoot()), label(name), store);
     }
 
     private static String label(String name) {
@@ -122,7 +127,8 @@ public final class Repositories {
                             .then(
                                     Remedy.check(
                                             "if the cluster exists only in a backup store, add"
-                                                    + " --store s3://BUCKET/PREFIX"));
+                                                    + " --recovery-kit FILE, or --store"
+                                                    + " s3://BUCKET/PREFIX"));
         } else if (managerState.clusters().isEmpty()) {
             remedy =
                     Subcommand.BACKUP_LIST

@@ -13,6 +13,7 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.restore.DrillService;
+import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.encryption.AgeIdentities;
@@ -140,37 +141,35 @@ public final class DrillJob implements Job {
     }
 
     private Outcome drillIfDecryptable(Task task) throws IOException, InterruptedException {
+        Cluster cluster = task.cluster();
+        if (!recipients().canRead(cluster.recipients())) {
+            return Outcome.warning(
+                    "the drill did not run: " + DaemonRecipients.NO_IDENTITY,
+                    Machine.current()
+                            .remedies()
+                            .render(
+                                    recipients()
+                                            .remedy(
+                                                    cluster.name(),
+                                                    cluster.state().hasRecoveryKit())));
+        }
         try {
             return alternate(task);
         } catch (OperatorException problem) {
-            if (problem.failure() == Failure.WRONG_KEY) {
-                var why =
-                        identities.any()
-                                ? "the daemon's identity cannot decrypt the backups"
-                                : "the backups are encrypted and the daemon has no identity";
-                return Outcome.warning(
-                        "the drill did not run because %s: %s".formatted(why, problem.problem()),
-                        Subcommand.DR_DRILL
-                                .on(task.cluster().name())
-                                .with("--identity", "FILE")
-                                .comment("run one drill now")
-                                .or(
-                                        Machine.current()
-                                                .remedies()
-                                                .render(
-                                                        Remedy.configureDaemon(daemon ->
-                                                                daemon.with("--identity", "FILE")
-                                                                        .comment(
-                                                                                "if the daemon"
-                                                                                    + " should run"
-                                                                                    + " the drills;"
-                                                                                    + " otherwise"
-                                                                                    + " remove"
-                                                                                    + " drills from"
-                                                                                    + " the spec")))));
+            if (problem.failure() != Failure.WRONG_KEY) {
+                throw problem;
             }
-            throw problem;
+            // The newest backup is from before the recipients changed.
+            throw problem.withRemedy(
+                    Subcommand.BACKUP_NOW
+                            .on(cluster.name())
+                            .then(Subcommand.BACKUP_SCHEDULE_RUN.on(cluster.name()).with("drill")));
         }
+    }
+
+    /// Returns the public keys of the identities that this job has now.
+    DaemonRecipients recipients() {
+        return DaemonRecipients.of(identities);
     }
 
     /// Converts an interruption into an exception that does not count as a failed drill.

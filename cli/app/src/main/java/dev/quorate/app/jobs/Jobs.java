@@ -3,6 +3,7 @@ package dev.quorate.app.jobs;
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.inventory.InventoryService;
+import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.schedule.Job;
 import dev.quorate.backup.schedule.JobRun;
 import dev.quorate.backup.schedule.JobType;
@@ -92,6 +93,17 @@ public final class Jobs {
     /// Runs the preflight of an in-place restore, if it is due.
     public interface Preflight {
         void refresh(Cluster cluster) throws IOException, InterruptedException;
+    }
+
+    /// Records for which recipients this process can run a cluster's drills, if that has changed.
+    public void recordRecipients(StoredClusterState state) throws IOException {
+        if (byType.get(JobType.DRILL) instanceof DrillJob drill) {
+            var file = DaemonRecipients.file(state);
+            DaemonRecipients current = drill.recipients();
+            if (!file.readIfValid().equals(Optional.of(current))) {
+                file.write(current);
+            }
+        }
     }
 
     public Preflight preflight() {

@@ -361,8 +361,8 @@ final class Survivors implements Closeable {
         if (comparisonFailed && backedUp > committed) {
             return Optional.of(
                     new Problem(
-                            "its last writes cannot be compared with the backups; pass --identity,"
-                                    + " or use recover-quorum --from"));
+                            "its last writes cannot be compared with the backups; pass"
+                                + " --recovery-kit or --identity, or use recover-quorum --from"));
         }
         return Optional.empty();
     }

@@ -68,7 +68,7 @@ public final class DrillService {
         }
     }
 
-    /// Plans a drill of a cluster in the state directory.
+    /// Plans a drill. The cluster need not be in the state directory.
     public Plan plan(RestoreTarget target, ProgressListener progress)
             throws IOException, InterruptedException {
         var sources = RestoreFacts.of(scope, target, clock, progress);
@@ -127,8 +127,11 @@ public final class DrillService {
     /// @param source finds or downloads one exact version
     public EtcdBinaries binaries(Plan plan, ClusterReconciler.Binaries source)
             throws IOException, InterruptedException {
-        var cluster = scope.cluster().orElseThrow();
-        return binaries.from(cluster, plan.version(), source);
+        if (scope.cluster().isPresent()) {
+            return binaries.from(scope.cluster().get(), plan.version(), source);
+        }
+        var installed = EtcdReleases.on(machine).findMinor(plan.version());
+        return installed.isPresent() ? installed.get() : source.of(plan.version());
     }
 
     public DrillRecord run(
@@ -141,7 +144,12 @@ public final class DrillService {
     }
 
     /// Stores the result, raises the backup's verification level, and updates restore estimates.
+    /// Does nothing for a cluster that is not in the state directory, because a record needs its
+    /// key.
     public void record(Plan plan, DrillRecord drill) throws IOException, InterruptedException {
+        if (scope.cluster().isEmpty()) {
+            return;
+        }
         if (scope.address().time().isPresent()) {
             // A drill of the past says nothing about the present store.
             return;

@@ -28,7 +28,7 @@ public record InspectionSkipped(boolean encrypted, long bytes) {
     public String text() {
         var options = new ArrayList<String>();
         if (encrypted) {
-            options.add("--identity FILE");
+            options.add("--recovery-kit FILE or --identity FILE");
         }
         if (bytes > 0) {
             options.add("--inspect (downloads %s)".formatted(Text.size(bytes)));

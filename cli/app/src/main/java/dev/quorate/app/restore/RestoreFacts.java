@@ -134,7 +134,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         var replaced = scope.replacedKey().map(Replacement::text);
         replaced.ifPresent(text ->
                 progress.warning(
-                        "%s; to use its newer backups, pass the fingerprint that it printed with --trust"
+                        "%s; to use its newer backups, pass the newest --recovery-kit, or the fingerprint that it printed with --trust"
                                 .formatted(text)));
         var log = scope.log();
         var branch = select(scope, all, target);

@@ -9,6 +9,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterFacts.DaemonState;
 import dev.quorate.app.status.model.ClusterFacts.Diagnosis;
 import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.app.status.model.PerformanceReport;
 import dev.quorate.app.status.model.SecondaryReport;
@@ -293,6 +294,10 @@ public record FactReader(
                 state.claims().compare(view),
                 state.claims().unknownSuccessor(),
                 new ClusterFacts.SettingsFacts(
-                        gate.unconfirmed(spec), gate.recipients(spec), gate.onlyRestores()));
+                        gate.unconfirmed(spec),
+                        gate.recipients(spec),
+                        gate.onlyRestores(),
+                        DaemonRecipients.file(state).readIfValid(),
+                        state.hasRecoveryKit()));
     }
 }

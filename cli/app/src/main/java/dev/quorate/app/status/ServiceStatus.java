@@ -1,8 +1,11 @@
 package dev.quorate.app.status;
 
 import dev.quorate.Text;
+import dev.quorate.manager.observe.HostView;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /// The line that the daemon reports to systemd. `systemctl status` shows it, and `daemon install`
 /// reads it to learn whether the running daemon has reached each cluster and its backup store. Only
@@ -12,6 +15,10 @@ public record ServiceStatus(String text) {
     private static final String OK = "OK: ";
     private static final String FAILING = "Failing: ";
     private static final String UNREACHABLE = "Unreachable: ";
+
+    private static final String NO_AGENT =
+            "; the daemon has no SSH agent, so its user needs a key without a passphrase in ~/.ssh,"
+                    + " or in the spec's ssh.identityFile";
 
     /// systemd drops a notification that is longer than 4096 bytes.
     private static final int LENGTH_MAX = 1000;
@@ -32,6 +39,20 @@ public record ServiceStatus(String text) {
     /// Reports a cluster or a store that has not responded.
     public static ServiceStatus unreachable(String problem) {
         return of(UNREACHABLE, problem);
+    }
+
+    /// Returns why the daemon can log in to no server, if one has refused it. A server that is only
+    /// down or misconfigured does not count while another one accepts the login.
+    public static Optional<String> loginProblem(List<HostView> hosts) {
+        List<HostView> servers = hosts.stream().filter(host -> !host.spec().local()).toList();
+        if (servers.stream().anyMatch(HostView::reachable)) {
+            return Optional.empty();
+        }
+        return servers.stream()
+                .filter(host -> host.sshRemedy().isPresent())
+                .findFirst()
+                .map(HostView::inspectionError)
+                .map(error -> error.contains("Permission denied") ? error + NO_AGENT : error);
     }
 
     private static ServiceStatus of(String kind, String problem) {

@@ -14,6 +14,7 @@ import dev.quorate.Stopwatch;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.notify.Alerting;
 import dev.quorate.app.notify.DaemonConfig;
@@ -22,10 +23,13 @@ import dev.quorate.app.status.ServiceStatus;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.store.StoreOpener;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.release.ExternalCommand;
 import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord.State;
+import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.etcd.EtcdStateSettings;
 
 import java.io.IOException;
@@ -189,6 +193,32 @@ public final class DaemonInstaller {
                                 && (!Stores.readsVariable(each.getKey())
                                         || each.getValue().isEmpty()));
         return variables;
+    }
+
+    /// Warns of each cluster whose hosts accept no SSH key without this session's agent, because
+    /// the daemon has none.
+    public void warnOfSshAgent(Plan plan, ProgressListener progress)
+            throws IOException, InterruptedException {
+        if (machine.environment().getOrDefault("SSH_AUTH_SOCK", "").isEmpty()) {
+            return;
+        }
+        ManagerState state = clusters.managerState();
+        for (String name : plan.clusters()) {
+            Optional<HostSpec> server =
+                    state.spec(state.clusterDirectory(name)).accessibleHosts().stream()
+                            .filter(host -> !host.local())
+                            .findFirst();
+            if (server.isPresent()
+                    && new SshConnection(server.get(), clusters.sshRoot()).needsAgent()) {
+                progress.warning(
+                        "the daemon cannot log in to host %s of cluster \"%s\": the host refuses every key outside the SSH agent, and the daemon has no agent"
+                                .formatted(server.get().name(), name));
+                progress.next(
+                        Remedy.check(
+                                "give user %s a key without a passphrase that the hosts accept: in ~/.ssh/id_ed25519, or in the spec's ssh.identityFile"
+                                        .formatted(plan.user())));
+            }
+        }
     }
 
     /// Throws if the plan cannot be carried out, or would break a daemon that works.

@@ -8,6 +8,7 @@ import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,9 +34,11 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
                 .withMembers(Math.max(spec.members(), voters));
     }
 
-    /// Reports the files that a spec names and this machine lacks.
+    /// Reports the files that a spec names and this machine lacks, except the SSH keys.
     static List<String> missingFiles(ClusterSpec spec) {
+        List<Path> keys = missingSshKeys(spec);
         return missing(spec).stream()
+                .filter(file -> !keys.contains(file))
                 .map(file ->
                         file
                                 + " is missing on this machine; copy it here, or change the path"
@@ -43,10 +46,17 @@ record EscrowDifferences(Cluster cluster, ClusterStatus status) {
                 .toList();
     }
 
+    static List<Path> missingSshKeys(ClusterSpec spec) {
+        return spec.accessibleHosts().stream()
+                .flatMap(host -> host.ssh().flatMap(SshTarget::identityFile).stream())
+                .distinct()
+                .filter(file -> !Files.exists(file))
+                .toList();
+    }
+
     static List<Path> missing(ClusterSpec spec) {
-        var files = new TreeSet<Path>();
-        spec.accessibleHosts()
-                .forEach(host -> host.ssh().flatMap(SshTarget::identityFile).ifPresent(files::add));
+        var files = new TreeSet<>(missingSshKeys(spec));
+        spec.backup().secondary().flatMap(StoreAddress::caFile).ifPresent(files::add);
         spec.endpointsHook().stream()
                 .limit(1)
                 .map(Path::of)

@@ -138,6 +138,15 @@ public final class ManagerRecovery {
             return takeover.inputs().spec();
         }
 
+        /// Reports the SSH keys that the spec names and this machine lacks.
+        public List<String> missingSshKeys() {
+            return EscrowDifferences.missingSshKeys(spec()).stream()
+                    .map(file ->
+                            "the SSH key %s is missing on this machine, so the hosts cannot be checked or repaired; copy it to that path with mode 0600, or later change ssh.identityFile with `cluster apply -f`"
+                                    .formatted(file))
+                    .toList();
+        }
+
         private EscrowArchive archive() {
             return escrow.signed().archive();
         }
@@ -225,6 +234,7 @@ public final class ManagerRecovery {
             }
         }
         restoreCredentials(candidate, progress);
+        warnings.addAll(candidate.missingSshKeys());
         warnings.addAll(EscrowDifferences.missingFiles(state.onThisMachine(directory.spec(state))));
         state.append(
                 ClusterEvent.of(connector.clock().instant(), "takeover", command, caller.user()));
@@ -409,7 +419,7 @@ public final class ManagerRecovery {
 
     /// Returns what [#apply] would do, as far as it is known without the cluster.
     public Recovered dryRun(Candidate candidate) {
-        return result(candidate, candidate.spec(), List.of(), Optional.empty());
+        return result(candidate, candidate.spec(), candidate.missingSshKeys(), Optional.empty());
     }
 
     private static void markIncomplete(StoredClusterState state) throws IOException {

@@ -46,10 +46,12 @@ import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
 import dev.quorate.app.inventory.AcceptanceService;
 import dev.quorate.app.inventory.InventoryService;
+import dev.quorate.app.jobs.DaemonIdentities;
 import dev.quorate.app.jobs.DrillJob;
 import dev.quorate.app.jobs.Jobs;
 import dev.quorate.app.jobs.ReadinessService;
 import dev.quorate.app.jobs.ScheduleService;
+import dev.quorate.app.kit.KitReader;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.kube.ObjectPresenter;
 import dev.quorate.app.kube.ObjectService;
@@ -67,6 +69,7 @@ import dev.quorate.app.recovery.SplitBrainService;
 import dev.quorate.app.rescue.RescueService;
 import dev.quorate.app.restore.DrillService;
 import dev.quorate.app.restore.KeyRestoreService;
+import dev.quorate.app.restore.KitCheck;
 import dev.quorate.app.restore.KubeRestoreService;
 import dev.quorate.app.restore.RestoreService;
 import dev.quorate.app.restore.RunbookService;
@@ -408,6 +411,18 @@ public final class Services {
                 readiness()::refresh);
     }
 
+    public KitCheck kitCheck() {
+        return new KitCheck(kitReader(), repositories(), clock());
+    }
+
+    public DaemonIdentities daemonIdentities() {
+        return new DaemonIdentities(clusters);
+    }
+
+    public KitReader kitReader() {
+        return new KitReader(clusters);
+    }
+
     public KeyRestoreService keyRestores(BackupScope scope) {
         return new KeyRestoreService(clusters, clock(), scope);
     }
@@ -516,7 +531,7 @@ public final class Services {
                 progress ->
                         jobs(
                                 version -> ports.installer().binaries(version, progress),
-                                AgeIdentities.NONE));
+                                daemonIdentities().configured()));
     }
 
     public SnapshotFileService snapshotFiles() {

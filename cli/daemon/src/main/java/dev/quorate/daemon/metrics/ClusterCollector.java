@@ -254,6 +254,12 @@ public final class ClusterCollector implements ReconcileListener {
             return Optional.of(
                     contactFailure("cannot reach %s: %s".formatted(name, cause.get()), silent));
         }
+        Optional<String> login = ServiceStatus.loginProblem(view.orElseThrow().hosts());
+        if (login.isPresent()) {
+            return Optional.of(
+                    ServiceStatus.failing(
+                            "cannot log in to the hosts of %s: %s".formatted(name, login.get())));
+        }
         if (store().isEmpty()) {
             return Optional.of(ServiceStatus.starting("the backup store of " + name));
         }

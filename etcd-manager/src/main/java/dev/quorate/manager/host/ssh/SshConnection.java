@@ -151,6 +151,24 @@ public final class SshConnection {
         return options;
     }
 
+    /// Returns whether the server refuses the login without an SSH agent. False also stands for a
+    /// server that cannot be asked.
+    public boolean needsAgent() throws InterruptedException {
+        var command =
+                new ArrayList<>(
+                        List.of("ssh", "-o", "IdentityAgent=none", "-o", "ControlPath=none"));
+        command.addAll(sshOptions());
+        command.addAll(List.of("--", target.host(), "true"));
+        try {
+            return new ExternalCommand(command, Path.of("/"), System.getenv())
+                    .run(Duration.ofSeconds(20))
+                    .output()
+                    .contains("Permission denied (");
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     /// Runs a POSIX shell script with empty standard input.
     public Result run(String script, List<String> arguments, Duration deadline)
             throws IOException, InterruptedException {

@@ -284,6 +284,11 @@ public final class StoredClusterState implements ClusterState, DataDiagnosis.Res
                 .orElse(file);
     }
 
+    /// Returns whether a recovery kit was written for the cluster.
+    public boolean hasRecoveryKit() throws IOException {
+        return store.exists(key(RECOVERY_KIT));
+    }
+
     /// Returns the file for an etcd password that was given in the environment. It is not part of
     /// the escrow.
     public Path passwordFile() {

@@ -119,10 +119,13 @@ public record ClusterFacts(
 
     /// @param recipients for whom new backups are encrypted, which may differ from the spec
     /// @param onlyRestores whether this machine was registered only to restore the cluster
+    /// @param daemon the keys of the last daemon that has monitored the cluster
     public record SettingsFacts(
             Optional<UnconfirmedSettings> unconfirmed,
             List<String> recipients,
-            boolean onlyRestores) {}
+            boolean onlyRestores,
+            Optional<DaemonRecipients> daemon,
+            boolean hasKit) {}
 
     /// The results of the checks that follow the probes of `cluster status`.
     ///

@@ -9,6 +9,8 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterFacts.DaemonState;
 import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.Condition.Reason;
+import dev.quorate.app.status.model.DaemonRecipients;
+import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.schedule.Schedule;
 import dev.quorate.manager.host.fence.ClaimConflict;
 import dev.quorate.manager.host.fence.SettingsVersion;
@@ -148,8 +150,15 @@ public final class AutomationRules {
         var conditions = new ArrayList<Condition>();
         for (Schedule schedule : facts.backups().schedules()) {
             String job = schedule.kind().text();
+            Optional<Condition> certain = drillWithoutIdentity(facts, schedule);
+            if (certain.isPresent()) {
+                conditions.add(certain.get());
+                continue;
+            }
             schedule.status()
                     .problem()
+                    // That cause has ended, although the next drill may be a week away.
+                    .filter(problem -> !problem.text().contains(DaemonRecipients.NO_IDENTITY))
                     .map(problem ->
                             Condition.of(
                                             Reason.JOB_FAILING,
@@ -160,6 +169,25 @@ public final class AutomationRules {
                     .ifPresent(conditions::add);
         }
         return conditions;
+    }
+
+    /// Reports that the next drill is certain to fail.
+    private static Optional<Condition> drillWithoutIdentity(ClusterFacts facts, Schedule schedule) {
+        if (schedule.kind() != JobType.DRILL
+                || schedule.pauseState().pause().isPresent()
+                || facts.manager().daemonState() != DaemonState.RUNNING) {
+            return Optional.empty();
+        }
+        ClusterFacts.SettingsFacts settings = facts.manager().settings();
+        return settings.daemon()
+                .filter(daemon -> !daemon.canRead(settings.recipients()))
+                .map(daemon ->
+                        Condition.of(
+                                        Reason.JOB_FAILING,
+                                        JobType.DRILL.text(),
+                                        "scheduled drills cannot run: "
+                                                + DaemonRecipients.NO_IDENTITY)
+                                .withRemedy(daemon.remedy(facts.name(), settings.hasKit())));
     }
 
     static Optional<Condition> paused(ClusterFacts facts) {

@@ -1,0 +1,101 @@
+package dev.quorate.cli.command;
+
+import dev.quorate.app.kit.KitReader;
+import dev.quorate.app.kit.RecoveryKit;
+import dev.quorate.cli.option.IdentityOption;
+import dev.quorate.cli.option.StoreOptions;
+import dev.quorate.cli.option.TrustOption;
+import dev.quorate.manager.spec.value.StoreAddress;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The `--recovery-kit` of the commands that read a kit. No command declares it: the command tree
+/// adds it, and it supplies the values of `-c`, `--store`, `--trust` and `--identity` before the
+/// command runs.
+public final class KitInput {
+
+    static final String NAME = "--recovery-kit";
+
+    @Option(
+            names = NAME,
+            paramLabel = "FILE",
+            converter = IdentityOption.FileName.class,
+            description =
+                    "Recovery kit that supplies the cluster name, the store, the fingerprint and"
+                            + " the identities. For a cluster in the state directory, it supplies"
+                            + " only the name and the identities.")
+    private @Nullable Path file;
+
+    private KitInput() {}
+
+    /// Adds the option to a command that has one of the options that a kit replaces.
+    public static CommandLine addTo(CommandLine line) {
+        CommandSpec spec = line.getCommandSpec();
+        boolean replaces =
+                Stream.of("--store", "--trust", "--identity")
+                        .anyMatch(name -> spec.findOption(name) != null);
+        // A command that writes a kit has its own option.
+        if (replaces
+                && spec.findOption(NAME) == null
+                && line.<BaseCommand>getCommand().takesKit()) {
+            line.addMixin("kit", new KitInput());
+        }
+        return line;
+    }
+
+    /// Returns the mixins of a type, including those of other mixins.
+    static <T> Stream<T> mixins(CommandSpec spec, Class<T> type) {
+        if (type.isInstance(spec.userObject())) {
+            return Stream.of(type.cast(spec.userObject()));
+        }
+        return spec.mixins().values().stream().flatMap(mixin -> mixins(mixin, type));
+    }
+
+    /// Reads the kit, if one was given, and passes its values to the command's other options.
+    Optional<RecoveryKit> supply(BaseCommand command) throws IOException {
+        if (file == null) {
+            return Optional.empty();
+        }
+        RecoveryKit kit = RecoveryKit.read(file);
+        CommandSpec spec = command.spec;
+        supplyName(command, kit.cluster());
+        mixins(spec, IdentityOption.class).forEach(option -> option.addFromKit(kit.identities()));
+        if (spec.findOption("--store") == null) {
+            return Optional.of(kit);
+        }
+
+        // An outdated kit must not lead a restore to an old store, or make it trust an old key.
+        KitReader reader = command.services().kitReader();
+        if (!command.replacesState() && reader.isInState(kit, command.terminal())) {
+            return Optional.of(kit);
+        }
+        StoreAddress store = reader.store(kit);
+        mixins(spec, StoreOptions.class).forEach(option -> option.defaultFromKit(store));
+        mixins(spec, TrustOption.class).forEach(option -> option.addFromKit(kit.fingerprint()));
+        return Optional.of(kit);
+    }
+
+    private static void supplyName(BaseCommand command, String name) {
+        OptionSpec option = command.spec.findOption("--cluster");
+        if (option == null) {
+            return;
+        }
+        String given = option.getValue();
+        if (given != null && !given.equals(name)) {
+            throw command.usageError(
+                    "the recovery kit is for cluster \"%s\", but -c names \"%s\""
+                            .formatted(name, given));
+        }
+        option.setValue(name);
+    }
+}
