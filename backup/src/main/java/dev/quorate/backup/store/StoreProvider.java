@@ -44,4 +44,7 @@ public interface StoreProvider {
 
     /// Returns the way to find out whether a store keeps deleted objects.
     Remedy protectionUnknown();
+
+    /// Returns the way to make a store keep deleted objects, if there is one.
+    Remedy enableProtection(StoreAddress address);
 }

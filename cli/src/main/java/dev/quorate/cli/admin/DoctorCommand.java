@@ -1,12 +1,17 @@
 package dev.quorate.cli.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+
 import dev.quorate.Failure;
+import dev.quorate.Text;
 import dev.quorate.app.doctor.Doctor;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.ServerCheck;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.host.SpecSource;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.output.ExitCode;
@@ -18,6 +23,7 @@ import picocli.CommandLine.Mixin;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Checks this machine or the servers of a cluster, and prints the results.
 @Command(
@@ -32,8 +38,9 @@ import java.util.List;
                 + " data directory, disk space, fsync latency and the clock. Commands that add a"
                 + " member run these checks automatically. On the hosts of an adopted cluster, only"
                 + " SSH and sudo are checked.",
-            "With -c, also checks the CA and the etcd version of an adopted cluster. A note does"
-                    + " not change the exit code.",
+            "With -c, also lists what the cluster still lacks for production, each as a note with"
+                + " its commands, and checks the CA and the etcd version of an adopted cluster. A"
+                + " note does not change the exit code.",
             "Makes no lasting changes. Exits with 3 if there are warnings, with 4 if a check fails,"
                     + " and with 15 if SSH or sudo fails."
         },
@@ -46,6 +53,13 @@ public final class DoctorCommand extends BaseCommand {
     @ArgGroup private SpecSource source = new SpecSource();
     @Mixin private OutputOptions output;
 
+    private List<CheckResult> checklist = List.of();
+
+    /// The checks of the machines and, with `-c`, the production checklist.
+    record Result<T>(
+            @JsonUnwrapped T checks,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<CheckResult> checklist) {}
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (!source.given()) {
@@ -55,6 +69,7 @@ public final class DoctorCommand extends BaseCommand {
         List<CheckResult> outlook = List.of();
         if (source.file == null) {
             outlook = services().doctor().outlook(servers.spec().name());
+            checklist = services().doctor().checklist(servers.spec().name());
         }
         if (servers.isEmpty()) {
             terminal()
@@ -69,11 +84,7 @@ public final class DoctorCommand extends BaseCommand {
     private int checkServers(Servers servers, List<CheckResult> outlook) throws IOException {
         ServerCheck.Report report =
                 services().serverCheck(servers).run().and(servers.spec().name(), outlook);
-        terminal()
-                .print(
-                        report,
-                        output.format,
-                        new ServerCheckView(terminal(), output.format)::print);
+        print(report, report.verdict(), new ServerCheckView(terminal(), output.format)::print);
         if (report.verdict() == CheckStatus.FAILED && report.accessFailed()) {
             return Failure.HOST_ACCESS.exitCode();
         }
@@ -83,8 +94,43 @@ public final class DoctorCommand extends BaseCommand {
     private int checkThisMachine(List<CheckResult> outlook)
             throws IOException, InterruptedException {
         Doctor.Report report = services().doctor().run().and(outlook);
-        terminal().print(report, output.format, shown -> printText(shown, outlook));
+        print(report, report.verdict(), shown -> printText(shown, outlook));
         return exitCode(report.verdict());
+    }
+
+    private <T> void print(T checks, CheckStatus verdict, Consumer<T> text) {
+        if (output.format.document() || checklist.isEmpty()) {
+            terminal()
+                    .print(
+                            new Result<>(checks, checklist),
+                            output.format,
+                            _ -> text.accept(checks));
+        } else if (verdict == CheckStatus.FAILED) {
+            // The end of the output stays on the screen, and belongs to the failure.
+            printChecklist();
+            terminal().data("");
+            text.accept(checks);
+        } else {
+            text.accept(checks);
+            terminal().data("");
+            printChecklist();
+        }
+    }
+
+    private void printChecklist() {
+        Terminal terminal = terminal();
+        var table =
+                new Table("PRODUCTION CHECKLIST", "STATUS", "VALUE")
+                        .fitting(output.format, "VALUE");
+        checklist.forEach(item -> table.row(item.check(), item.verdict().name(), item.value()));
+        terminal.data(table);
+        for (CheckResult item : checklist) {
+            if (item.verdict() != CheckStatus.OK) {
+                terminal.note("");
+                terminal.remark(Text.printable(item.check() + ": " + item.value()));
+                terminal.next(item.remedy());
+            }
+        }
     }
 
     private static int exitCode(CheckStatus verdict) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.hosts.kubeadm.KubeadmRestoreIT;
+import dev.quorate.tests.support.ChecklistOperator;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.hosts.KubeadmCluster;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.Map;
 
 /// Adopts two kubeadm nodes over SSH, then loses one and follows the printed commands.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -77,6 +79,8 @@ class KubeadmNodesIT {
         assertThat(run("doctor -c prod").expect(0).out()).contains("6 checks: 0 failed");
         assertThat(run("host trust -c prod").expect(0).out())
                 .containsSubsequence("h1", "trusted", "h2", "trusted");
+        new ChecklistOperator(quorate, directory, Map.of(), _ -> false)
+                .follow("control plane files");
 
         // The copy expires, while the node has a renewed certificate.
         var expired = directory.resolve("expired.crt");

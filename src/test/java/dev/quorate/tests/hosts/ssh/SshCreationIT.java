@@ -3,6 +3,7 @@ package dev.quorate.tests.hosts.ssh;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.tests.hosts.servers.Fleet;
+import dev.quorate.tests.support.ChecklistOperator;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Quorate;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -81,6 +83,15 @@ class SshCreationIT {
         assertThat(quorate.stateRoot().resolve("clusters/prod/cluster.yaml"))
                 .hasSameTextualContentAs(saved);
         run("cluster apply -c prod --no-input -f " + saved).expect(0);
+
+        // Without its spare, the cluster gets a note, whose steps add another.
+        Files.writeString(
+                saved,
+                Files.readString(saved)
+                        .replaceFirst("(?m)^( *)- name: \"?h4\"?\n(\\1  .*\n)*", ""));
+        run("cluster apply -c prod --yes -f " + saved).expect(0);
+        Map<String, String> spare = Map.of("NAME", "h5", "ADDRESS", fleet.host(5).address());
+        new ChecklistOperator(quorate, directory, spare, _ -> false).follow("spare host");
     }
 
     private CommandRun run(String command) {

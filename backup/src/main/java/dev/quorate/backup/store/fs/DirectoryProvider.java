@@ -51,6 +51,11 @@ public final class DirectoryProvider implements StoreProvider {
     }
 
     @Override
+    public Remedy enableProtection(StoreAddress address) {
+        return Remedy.NONE;
+    }
+
+    @Override
     public Remedy protectionUnknown() {
         return Remedy.NONE;
     }

@@ -104,6 +104,32 @@ public final class S3Provider implements StoreProvider {
     }
 
     @Override
+    public Remedy enableProtection(StoreAddress address) {
+        S3Address s3 = complete(address);
+        var bucket = new ArrayList<>(List.of("--bucket", s3.bucket()));
+        s3.options()
+                .endpoint()
+                .ifPresent(url -> bucket.addAll(List.of("--endpoint-url", url.toString())));
+        s3.options()
+                .caFile()
+                .ifPresent(file -> bucket.addAll(List.of("--ca-bundle", file.toString())));
+        return Remedy.check(
+                        "as the bucket's administrator, enable Object Lock; see"
+                                + " docs/guide/ransomware.md")
+                .then(
+                        Remedy.shell("aws s3api put-bucket-versioning")
+                                .withAll(bucket)
+                                .with("--versioning-configuration", "Status=Enabled"))
+                .then(
+                        Remedy.shell("aws s3api put-object-lock-configuration")
+                                .withAll(bucket)
+                                .with(
+                                        "--object-lock-configuration",
+                                        "ObjectLockEnabled=Enabled,Rule={DefaultRetention={Mode=COMPLIANCE,Days=30}}")
+                                .comment("cannot be undone: each new object is kept for 30 days"));
+    }
+
+    @Override
     public Remedy protectionUnknown() {
         return Remedy.check(
                 "check the credentials, and grant s3:GetBucketVersioning and"

@@ -7,6 +7,7 @@ import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
 import dev.quorate.app.host.CheckStatus;
 import dev.quorate.app.host.Thresholds;
+import dev.quorate.app.jobs.DaemonIdentities;
 import dev.quorate.backup.format.CompressionLibrary;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.ManagedCluster;
@@ -46,12 +47,19 @@ public final class Doctor {
     private final Machine machine;
     private final PortChooser ports;
     private final InstantSource clock;
+    private final DaemonIdentities identities;
 
-    public Doctor(Clusters clusters, Machine machine, PortChooser ports, InstantSource clock) {
+    public Doctor(
+            Clusters clusters,
+            Machine machine,
+            PortChooser ports,
+            InstantSource clock,
+            DaemonIdentities identities) {
         this.clusters = clusters;
         this.machine = machine;
         this.ports = ports;
         this.clock = clock;
+        this.identities = identities;
     }
 
     /// The results of all checks, and the worst status among them.
@@ -72,6 +80,13 @@ public final class Doctor {
                 case ManagedCluster _ -> List.of();
                 case AdoptedCluster adopted -> OutlookCheck.run(adopted);
             };
+        }
+    }
+
+    /// Returns the items of the [ProductionChecklist] that apply to a cluster.
+    public List<CheckResult> checklist(String name) throws IOException {
+        try (var cluster = clusters.open(name)) {
+            return new ProductionChecklist(cluster, identities).run();
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.quorate.app.doctor;
 
 import dev.quorate.OperatorException;
-import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.host.CheckResult;
@@ -47,7 +46,7 @@ final class StoreCheck {
         return List.copyOf(buckets.values());
     }
 
-    private static CheckResult check(StoreAddress address, StoreAddress.Bucket bucket) {
+    static CheckResult check(StoreAddress address, StoreAddress.Bucket bucket) {
         var name = "bucket " + bucket.name();
         try (var store = Stores.open(address, SETTINGS)) {
             var found = store.protection();
@@ -61,9 +60,7 @@ final class StoreCheck {
                     EXPECTED,
                     found.level() == StoreProtection.Level.UNKNOWN
                             ? Stores.provider(address).protectionUnknown()
-                            : Remedy.check(
-                                    "enable Object Lock with a default retention; see"
-                                            + " docs/guide/ransomware.md"));
+                            : Stores.provider(address).enableProtection(address));
         } catch (OperatorException | IOException failed) {
             var error = Errors.toOperatorException(failed);
             return new CheckResult(

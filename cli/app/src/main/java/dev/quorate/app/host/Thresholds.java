@@ -83,7 +83,8 @@ public final class Thresholds {
         return CheckResult.ok("file system", type, limit);
     }
 
-    static boolean overNetwork(String type) {
+    /// Returns whether a type of file system keeps its data on another machine.
+    public static boolean overNetwork(String type) {
         return type.startsWith("nfs") || List.of("cifs", "smb3", "fuse.sshfs").contains(type);
     }
 

@@ -102,7 +102,8 @@ public final class DaemonIdentities {
         return warned;
     }
 
-    private DaemonRecipients recipientsFor(StoredClusterState state) throws IOException {
+    /// Returns the keys of a cluster's running daemon, or else those that a daemon would load now.
+    public DaemonRecipients recipientsFor(StoredClusterState state) throws IOException {
         Optional<DaemonRecipients> recorded = DaemonRecipients.file(state).readIfValid();
         if (recorded.isPresent() && clusters.managerState().daemon(state).isPresent()) {
             return recorded.get();

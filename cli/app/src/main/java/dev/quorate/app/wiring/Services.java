@@ -168,7 +168,7 @@ public final class Services {
     }
 
     public Doctor doctor() {
-        return new Doctor(clusters, machine(), freePorts(), clock());
+        return new Doctor(clusters, machine(), freePorts(), clock(), daemonIdentities());
     }
 
     public DaemonInstaller daemonInstaller() {
