@@ -142,7 +142,8 @@ class ArchitectureTest {
                         .filter(access -> access.getName().equals("DAEMON_RUN"))
                         .map(access -> access.getOriginOwner().getSimpleName());
 
-        assertThat(users).containsOnly("Subcommand", "Remedy", "DaemonInstaller", "AdoptionFlow");
+        assertThat(users)
+                .containsOnly("Subcommand", "Remedy", "DaemonInstaller", "FirstBackupView");
     }
 
     /// An `Optional` parameter hides two methods in one. Split the method, or pass a sealed type or

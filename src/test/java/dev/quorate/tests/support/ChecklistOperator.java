@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -60,7 +61,7 @@ public final class ChecklistOperator {
 
     /// Takes the steps of a note, and asserts that they remove it.
     public void follow(String check) throws Exception {
-        List<String> steps = notes().get(check);
+        List<String> steps = notes().getOrDefault(check, List.of());
         assertThat(steps).as(check).isNotEmpty();
         for (String step : steps) {
             String line = step;
@@ -109,7 +110,8 @@ public final class ChecklistOperator {
         if (action.equals("set")) {
             parent.put(keys.getLast(), load.loadFromString(value));
         } else {
-            ((List<Object>) parent.get(keys.getLast())).add(load.loadFromString(value));
+            ((List<Object>) Objects.requireNonNull(parent.get(keys.getLast())))
+                    .add(load.loadFromString(value));
         }
         Files.writeString(file, JsonMapper.shared().writeValueAsString(root));
     }

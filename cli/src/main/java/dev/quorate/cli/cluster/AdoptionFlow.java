@@ -12,6 +12,7 @@ import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.command.EndorsementView;
+import dev.quorate.cli.command.FirstBackupView;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;

@@ -20,6 +20,7 @@ import dev.quorate.app.host.Servers;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.cli.command.ChangeCommand;
+import dev.quorate.cli.command.FirstBackupView;
 import dev.quorate.cli.command.KitWriterOption;
 import dev.quorate.cli.command.PlanView;
 import dev.quorate.cli.command.Terminal;

@@ -116,7 +116,8 @@ class ChecklistIT {
     @Test
     void notesAnOutdatedKitUntilItIsUpdated() throws Exception {
         quorate.create("prod", 1, "3.6.16");
-        var operator = new ChecklistOperator(quorate, directory, Map.of(), _ -> false);
+        var operator =
+                new ChecklistOperator(quorate, directory, Map.of("FILE", "prod.kit"), _ -> false);
         operator.follow("recovery kit");
         quorate.succeed("backup", "now", "-c", "prod");
 

@@ -127,7 +127,7 @@ public final class ClusterCreator {
         OperationWait.awaitFree(clusters, request.name(), lockTimeout, progress);
         var registry = clusters.registry();
         var interrupted = interrupted(registry, request.name());
-        var spec = clusters.checkSharing(spec(registry, request, interrupted), progress);
+        var spec = clusters.checkSharing(spec(request, interrupted), progress);
         if (interrupted.isEmpty()) {
             registry.requireNameUnused(spec.name());
         }
@@ -260,8 +260,7 @@ public final class ClusterCreator {
         var registry = clusters.registry();
         try (var _ = clusters.managerState().lockPorts()) {
             var interrupted = interrupted(registry, plan.request().name());
-            return registry.prepare(
-                    spec(registry, plan.request(), interrupted), "", Optional.empty());
+            return registry.prepare(spec(plan.request(), interrupted), "", Optional.empty());
         }
     }
 
@@ -288,8 +287,7 @@ public final class ClusterCreator {
         }
     }
 
-    private ManagedSpec spec(
-            ClusterRegistry registry, Request request, Optional<ManagedSpec> interrupted)
+    private ManagedSpec spec(Request request, Optional<ManagedSpec> interrupted)
             throws IOException {
         Optional<ManagedSpec> fromFile = request.file().map(request.additions());
         if (interrupted.isPresent()) {

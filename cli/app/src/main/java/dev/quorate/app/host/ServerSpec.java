@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
+import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
 import dev.quorate.manager.spec.HostSpec;
@@ -18,10 +19,11 @@ import dev.quorate.manager.spec.value.HostAddress;
 import dev.quorate.manager.spec.value.HostPath;
 
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -87,8 +89,9 @@ public final class ServerSpec {
     ///
     /// @throws OperatorException if the file exists
     public static void save(ManagedSpec spec, Path file) throws IOException {
-        try {
-            Files.writeString(file, SpecWriter.yaml(spec), StandardOpenOption.CREATE_NEW);
+        try (OutputStream out =
+                Channels.newOutputStream(DurableFiles.create(file.toAbsolutePath()))) {
+            out.write(SpecWriter.yaml(spec).getBytes(StandardCharsets.UTF_8));
         } catch (FileAlreadyExistsException _) {
             throw ErrorCode.USAGE.error(
                     file + " already exists", Remedy.check("pass another file to --save-spec"));

@@ -1,4 +1,4 @@
-package dev.quorate.cli.cluster;
+package dev.quorate.cli.command;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -6,21 +6,19 @@ import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.wiring.Services;
-import dev.quorate.cli.command.ReadinessView;
-import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 
 import java.io.IOException;
 
 /// Prints the end of `cluster create` and `cluster adopt`: the first backup and the next steps.
-record FirstBackupView(
+public record FirstBackupView(
         Services services, Terminal terminal, String name, FirstBackup.Taken first, KitUpdate kit) {
 
     /// Prints the backup, the signing key and, unless a kit has them, the commands to save.
     ///
     /// @param outcome follows the cluster's name, such as `adopted`
-    void print(String outcome) {
+    public void print(String outcome) {
         BackupInfo backup = first.backup();
         terminal.data(
                 "Cluster \"%s\" %s: backup %s at revision %d (verified: %s)"
@@ -50,7 +48,7 @@ record FirstBackupView(
     }
 
     /// Checks the prerequisites of a restore, prints the next steps, and returns the exit code.
-    int finish() throws IOException, InterruptedException {
+    public int finish() throws IOException, InterruptedException {
         terminal.next(daemonStep().then(checkRestore()));
         return first.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
     }
