@@ -80,7 +80,7 @@ final class ArchitectureRules {
 
     /// The packages of `app` that many features need, lowest first. Each uses only those before it.
     private static final List<String> APP_CORE =
-            List.of("host", "backup", "status", "inventory", "cluster");
+            List.of("kit", "host", "backup", "status", "inventory", "cluster");
 
     /// Each library, and the packages below `dev.quorate` that may use it.
     static final Map<String, List<String>> LIBRARIES =

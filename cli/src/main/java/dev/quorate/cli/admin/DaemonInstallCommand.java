@@ -11,7 +11,6 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.OutputOptions;
-import dev.quorate.cli.option.ServerOptions;
 import dev.quorate.cli.output.ExitCode;
 
 import picocli.CommandLine.Command;

@@ -9,7 +9,6 @@ import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.cli.command.BaseCommand;
-import dev.quorate.cli.option.ServerOptions;
 import dev.quorate.cli.option.YesOption;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.daemon.Daemon;

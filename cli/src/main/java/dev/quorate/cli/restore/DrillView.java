@@ -1,8 +1,8 @@
 package dev.quorate.cli.restore;
 
 import dev.quorate.Text;
-import dev.quorate.app.restore.DrillResult;
-import dev.quorate.app.restore.KitCheck;
+import dev.quorate.app.drill.DrillResult;
+import dev.quorate.app.drill.KitCheck;
 import dev.quorate.cli.output.Table;
 
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.backup.BackupScope;
-import dev.quorate.app.restore.DrillServiceTest;
+import dev.quorate.app.drill.DrillServiceTest;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.backup.catalog.VerificationEvidence.Restored;

@@ -3,8 +3,8 @@ package dev.quorate.cli.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.Problem;
-import dev.quorate.app.restore.DrillResult;
-import dev.quorate.app.restore.DrillServiceTest;
+import dev.quorate.app.drill.DrillResult;
+import dev.quorate.app.drill.DrillServiceTest;
 
 import org.junit.jupiter.api.Test;
 

@@ -3,8 +3,8 @@ package dev.quorate.tests.local.inspection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.drill.KitCheck;
 import dev.quorate.app.kit.RecoveryKit;
-import dev.quorate.app.restore.KitCheck;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.CreatedCluster;

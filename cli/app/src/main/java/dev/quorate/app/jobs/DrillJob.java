@@ -12,7 +12,7 @@ import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
-import dev.quorate.app.restore.DrillService;
+import dev.quorate.app.drill.DrillService;
 import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;

@@ -159,7 +159,7 @@ final class KitFile implements KitUpdate {
 
     @Override
     public Optional<StoreAddress> store() {
-        return earlier.filter(_ -> foreign).map(RecoveryKit::store);
+        return foreign ? earlier.map(RecoveryKit::store) : Optional.empty();
     }
 
     @Override

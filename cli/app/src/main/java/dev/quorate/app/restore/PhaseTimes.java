@@ -24,7 +24,7 @@ public record PhaseTimes(
         Duration verify,
         Duration backup,
         Duration total) {
-    static PhaseTimes of(Phases phases) {
+    public static PhaseTimes of(Phases phases) {
         return of(Duration.ZERO, phases, Duration.ZERO);
     }
 

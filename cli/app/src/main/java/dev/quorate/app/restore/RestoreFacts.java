@@ -93,7 +93,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         this.live = live;
     }
 
-    static RestoreFacts of(
+    public static RestoreFacts of(
             BackupScope scope, RestoreTarget target, InstantSource clock, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var _ = progress.task(READING)) {
@@ -256,7 +256,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
     }
 
     /// Resolves a target. The deletion of a Kubernetes object begins before its key is removed.
-    Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
+    public Resolution resolve(RestoreTarget target) throws IOException, InterruptedException {
         return resolve(target, ObjectDecoder.DEFAULT);
     }
 

@@ -501,7 +501,8 @@ public final class RestoreService {
     }
 
     /// Updates the rates from which later restores are estimated.
-    static void recordRates(BackupScope scope, RestoreChain chain, int members, Phases phases) {
+    public static void recordRates(
+            BackupScope scope, RestoreChain chain, int members, Phases phases) {
         var stateRoot = scope.managerState().root();
         RestoreRates.read(stateRoot)
                 .learn(chain, scope.address().toString(), members, phases)

@@ -1,4 +1,4 @@
-/// Application services for restores, drills and runbooks.
+/// Application services for restores and runbooks.
 @NullMarked
 package dev.quorate.app.restore;
 

@@ -8,7 +8,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
-import dev.quorate.app.restore.DrillServiceTest;
+import dev.quorate.app.drill.DrillServiceTest;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.schedule.Job.Outcome;
 import dev.quorate.manager.state.LockManager;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
-import dev.quorate.app.restore.DrillServiceTest;
+import dev.quorate.app.drill.DrillServiceTest;
 import dev.quorate.backup.capture.SnapshotBackup.Result;
 
 import org.junit.jupiter.api.Test;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.TestState;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.drill.DrillServiceTest;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.ClusterManifest;

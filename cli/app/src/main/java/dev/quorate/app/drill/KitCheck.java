@@ -1,4 +1,4 @@
-package dev.quorate.app.restore;
+package dev.quorate.app.drill;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;

@@ -1,8 +1,9 @@
-package dev.quorate.cli.option;
+package dev.quorate.cli.admin;
 
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.notify.DaemonOptions;
 import dev.quorate.backup.encryption.AgeIdentities;
+import dev.quorate.cli.option.IdentityOption;
 import dev.quorate.daemon.ListenAddress;
 import dev.quorate.daemon.LogFormat;
 import dev.quorate.web.ServerCertificate;

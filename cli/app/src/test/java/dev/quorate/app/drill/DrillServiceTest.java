@@ -1,4 +1,4 @@
-package dev.quorate.app.restore;
+package dev.quorate.app.drill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package dev.quorate.app.restore;
+package dev.quorate.app.drill;
 
 import dev.quorate.Problem;
 import dev.quorate.app.BuildVersion;
@@ -7,6 +7,8 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.BackupScope;
 import dev.quorate.app.host.ClusterBinaries;
+import dev.quorate.app.restore.RestoreFacts;
+import dev.quorate.app.restore.RestoreService;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.DrillRecords;
 import dev.quorate.backup.catalog.Manifest;

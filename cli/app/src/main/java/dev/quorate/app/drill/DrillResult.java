@@ -1,8 +1,9 @@
-package dev.quorate.app.restore;
+package dev.quorate.app.drill;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.Problem;
+import dev.quorate.app.restore.PhaseTimes;
 import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.format.LineageId;
 
