@@ -43,7 +43,8 @@ class KubeadmNodesIT {
 
     @Test
     @Order(1)
-    void adoptsKubeadmNodesAndRefreshesTheirCertificate() throws Exception {
+    void adoptsKubeadmNodesAndRefreshesTheirCertificate(@TempDir Path workDirectory)
+            throws Exception {
         var first = kubernetes.hosts().host(1);
         var second = kubernetes.hosts().host(2);
         var key = kubernetes.hosts().identityFile();
@@ -79,7 +80,7 @@ class KubeadmNodesIT {
         assertThat(run("doctor -c prod").expect(0).out()).contains("6 checks: 0 failed");
         assertThat(run("host trust -c prod").expect(0).out())
                 .containsSubsequence("h1", "trusted", "h2", "trusted");
-        new ChecklistOperator(quorate, directory, Map.of(), _ -> false)
+        new ChecklistOperator(quorate, workDirectory, Map.of(), _ -> false)
                 .follow("control plane files");
 
         // The copy expires, while the node has a renewed certificate.

@@ -14,15 +14,17 @@ import dev.quorate.manager.spec.codec.SshFormat;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-class ServerSpecTest {
+class GeneratedServerSpecTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -78,6 +80,16 @@ class ServerSpecTest {
         assertThatThrownBy(() -> spec(targets))
                 .isInstanceOf(OperatorException.class)
                 .hasMessageContaining(problem);
+    }
+
+    @Test
+    void neverOverwritesAFile(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("prod.yaml");
+        ServerSpec.save(spec("a"), file);
+
+        assertThatThrownBy(() -> ServerSpec.save(spec("b"), file))
+                .hasMessageContaining("already exists");
+        assertThat(file).hasContent(SpecWriter.yaml(spec("a")));
     }
 
     private static ManagedSpec spec(String targets) {
