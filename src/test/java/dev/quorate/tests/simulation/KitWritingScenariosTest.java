@@ -80,7 +80,11 @@ class KitWritingScenariosTest {
         Story.play(story -> {
             Deployment deployment = story.deployment;
             ClusterSpec before = spec(deployment);
-            story.run("cluster apply --dry-run --recovery-kit " + kit(deployment)).expect(0);
+            assertThat(
+                            story.run("cluster apply --dry-run --recovery-kit " + kit(deployment))
+                                    .expect(0)
+                                    .err())
+                    .contains("keep the earlier kit or identity too");
             assertThat(kit(deployment)).doesNotExist();
 
             Path kit = issue(story);
@@ -158,7 +162,7 @@ class KitWritingScenariosTest {
     }
 
     @Test
-    void killedCreationResumesWithTheSameKit() throws IOException {
+    void killedCreationLeavesACompleteKitAndResumesWithIt() throws IOException {
         Story.play(story -> {
             Deployment deployment = story.deployment;
             Path destroyed = issue(story);
@@ -181,6 +185,8 @@ class KitWritingScenariosTest {
             });
             story.run(create + kit).expect(Manager.KILLED);
             deployment.manager.atEachStep((_, _) -> {});
+
+            assertThat(RecoveryKit.read(kit).fingerprint()).isEqualTo(fingerprint(deployment));
 
             story.run(create + kit).expect(0);
 
@@ -257,6 +263,59 @@ class KitWritingScenariosTest {
                             "every earlier recovery kit of this cluster is unsafe")
                     .contains(OUTDATED);
         });
+    }
+
+    @Test
+    void kitIsUpdatedWhileTheClusterHasNoQuorum() throws IOException {
+        Story.play(story -> {
+            Path kit = issue(story);
+            story.run(ROTATE).expect(0);
+            story.deployment.site.powerOff(1);
+            story.deployment.site.powerOff(2);
+
+            assertThat(story.run("cluster apply --recovery-kit " + kit).err())
+                    .contains("safe.kit updated");
+
+            assertThat(RecoveryKit.read(kit).fingerprint())
+                    .isEqualTo(fingerprint(story.deployment));
+        });
+    }
+
+    @Test
+    void machineThatOnlyRestoresWritesNoKit() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path spec =
+                            Files.copy(
+                                    state(story.deployment).specFile(),
+                                    story.deployment.root.resolve("pod.yaml"));
+                    Path key = story.deployment.root.resolve("signing.key");
+                    state(story.deployment).openPki().signer().save(key);
+                    story.manager.loseState();
+                    story.manager
+                            .run(
+                                    List.of(
+                                            "cluster",
+                                            "adopt",
+                                            "-f",
+                                            spec.toString(),
+                                            "--signing-key",
+                                            key.toString()))
+                            .expect(0);
+
+                    for (String command : List.of("cluster apply", "cluster adopt")) {
+                        assertThat(
+                                        story.run(
+                                                        command
+                                                                + " --recovery-kit "
+                                                                + kit(story.deployment))
+                                                .err())
+                                .contains("cannot write a recovery kit");
+                    }
+
+                    assertThat(kit(story.deployment)).doesNotExist();
+                });
     }
 
     @Test

@@ -2,8 +2,8 @@ package dev.quorate.cli.admin;
 
 import dev.quorate.Subcommand;
 import dev.quorate.app.jobs.DaemonIdentities;
-import dev.quorate.app.kit.KitReader;
 import dev.quorate.app.kit.RecoveryKit;
+import dev.quorate.app.kit.RecoveryKits;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.app.systemd.DaemonInstaller.Plan;
@@ -18,7 +18,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Optional;
 
 /// Implements `daemon install`.
@@ -58,17 +57,14 @@ public final class DaemonInstallCommand extends BaseCommand {
         // A daemon that works must not be replaced by one that exits at once.
         var config = DaemonConfig.read(clusters().managerState().root());
         var wanted = server.or(config);
-        for (String file : wanted.identities()) {
-            if (KitReader.isKit(Path.of(file))) {
-                throw usageError(
-                        "the identity file %s is a recovery kit, which the daemon must not keep; pass it with --recovery-kit"
-                                .formatted(file));
-            }
-        }
         Optional<RecoveryKit> kit = givenKit();
-        if (kit.isPresent()) {
-            // Refuses the kit of another cluster with the same name.
-            var _ = services().kitReader().isInState(kit.get(), terminal);
+        // This also refuses the kit of another cluster with the same name.
+        if (kit.isPresent() && services().kitReader().isInState(kit.get(), terminal)) {
+            Optional<String> outdated = services().kitReader().whyOutdated(kit.get());
+            if (outdated.isPresent()) {
+                terminal.warning("the recovery kit is outdated: " + outdated.get());
+                terminal.next(RecoveryKits.refresh(kit.get().cluster()));
+            }
         }
         AgeIdentities identities =
                 services()

@@ -86,6 +86,7 @@ public final class CertsRotateSigningKeyCommand extends ChangeCommand {
             SigningKeyRotation.Rotated rotated =
                     kit.around(
                             cluster.spec(),
+                            terminal,
                             () ->
                                     rotation.rotate(
                                             cluster,

@@ -62,7 +62,7 @@ record AdoptionFlow(
                                 Text.size(found.dbSize()),
                                 found.revision()));
         terminal.note("Backups    " + found.store() + (found.encrypted() ? ", encrypted" : ""));
-        kit.report(terminal);
+        kit.announce(baseline.recipients(), terminal);
         if (plan.endorsement().isPresent()) {
             // These keys may come from the store, so the operator must see them whole.
             spec.backup().recipients().forEach(key -> terminal.note("Recipient  " + key));
@@ -76,6 +76,12 @@ record AdoptionFlow(
                                 terminal, objects, baseline.trust().leakedSince(), spec));
         printChanges(plan);
         found.warnings().forEach(terminal::wrappedWarning);
+        if (kitIsOfAnotherEtcd(plan)) {
+            terminal.wrappedWarning(
+                    "the kit's backups are of another etcd cluster; unless this one replaces it,"
+                        + " that cluster gets no more backups, and retention deletes its existing"
+                        + " ones in time");
+        }
         if (change.dryRun) {
             terminal.warnOfWeakening(spec.name(), plan.weakenings());
             specs().previewStores(plan.spec(), terminal);
@@ -92,15 +98,13 @@ record AdoptionFlow(
         }
         SettingsConfirmation confirmed = confirm(plan, confirm, otherwise);
         var adopted =
-                kit.around(
-                        plan.spec(),
-                        () ->
-                                services.adoption()
-                                        .apply(
-                                                plan,
-                                                change.lockTimeout(),
-                                                caller.confirming(confirmed),
-                                                terminal));
+                services.adoption()
+                        .apply(
+                                plan,
+                                kit,
+                                change.lockTimeout(),
+                                caller.confirming(confirmed),
+                                terminal);
         var view = new FirstBackupView(services, terminal, spec.name(), adopted.first(), kit);
         terminal.print(adopted, format, _ -> view.print("adopted"));
         kit.report(terminal);
@@ -112,11 +116,17 @@ record AdoptionFlow(
         return view.finish();
     }
 
+    /// Returns whether a kit that happens to have this name would take over another cluster's
+    /// backups.
+    private boolean kitIsOfAnotherEtcd(AdoptionPlanner.Plan plan) {
+        return !kit.trusted().isEmpty() && plan.takesOverAnotherEtcd();
+    }
+
     private SettingsConfirmation confirm(
             AdoptionPlanner.Plan plan, @Nullable String given, Terminal.Prompt otherwise)
             throws IOException {
         String name = plan.spec().name();
-        if (plan.abandonedClusterId().isEmpty()) {
+        if (plan.abandonedClusterId().isEmpty() && !kitIsOfAnotherEtcd(plan)) {
             return terminal.confirmSettings(change, given, name, plan.weakenings(), otherwise);
         }
         String alternative = "To back up both clusters, adopt the new one under another name.";
@@ -160,7 +170,7 @@ record AdoptionFlow(
         var subject = "spec of cluster \"%s\"".formatted(cluster.name());
         if (unchanged || change.dryRun) {
             if (!change.dryRun) {
-                var _ = kit.around(desired, () -> desired);
+                var _ = kit.around(desired, terminal, () -> desired);
             }
             terminal.warnOfWeakening(cluster.name(), weakenings);
             specs().previewStores(cluster.spec(), desired, terminal);
@@ -184,6 +194,7 @@ record AdoptionFlow(
             terminal.print(
                     kit.around(
                             desired,
+                            terminal,
                             () ->
                                     specs().change(
                                                     cluster,

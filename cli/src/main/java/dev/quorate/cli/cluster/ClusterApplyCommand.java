@@ -80,24 +80,41 @@ public final class ClusterApplyCommand extends ChangeCommand {
         var escrowKeys = escrow.recipients(spec.commandLine());
         try (var cluster = clusters().open(option.required())) {
             kit = kitOption.forCluster(services().kits(), cluster.name());
-            return switch (cluster) {
-                case ManagedCluster managed -> reconcile(managed, escrowKeys);
-                case AdoptedCluster adopted ->
-                        new AdoptionFlow(
-                                        services(),
-                                        terminal(),
-                                        change,
-                                        output.format,
-                                        caller(),
-                                        kit)
-                                .apply(adopted, file, escrowKeys, confirm);
-            };
+            kit.announce(cluster.recipients(), terminal());
+            boolean addsKeys = !kit.protect(cluster.spec()).equals(cluster.spec());
+            int exitCode =
+                    switch (cluster) {
+                        case ManagedCluster managed -> reconcile(managed, escrowKeys);
+                        case AdoptedCluster adopted ->
+                                new AdoptionFlow(
+                                                services(),
+                                                terminal(),
+                                                change,
+                                                output.format,
+                                                caller(),
+                                                kit)
+                                        .apply(adopted, file, escrowKeys, confirm);
+                    };
+            if (addsKeys && !change.dryRun) {
+                terminal()
+                        .next(
+                                Subcommand.BACKUP_NOW
+                                        .on(cluster.name())
+                                        .comment("the first backup that the kit opens"));
+            }
+            return exitCode;
         }
     }
 
     private int reconcile(ManagedCluster cluster, List<String> escrowKeys)
             throws IOException, InterruptedException {
         var service = services().clusterChanges();
+        if (file == null && !change.dryRun && kit.protect(cluster.spec()).equals(cluster.spec())) {
+            // A kit must be updatable while the cluster cannot be reconciled.
+            kit.complete();
+            kit.report(terminal());
+            kit = KitUpdate.NONE;
+        }
         awaitReady(cluster);
         var plan =
                 service.planApply(
@@ -134,7 +151,7 @@ public final class ClusterApplyCommand extends ChangeCommand {
     @Override
     protected ChangeResult apply(ChangePlan plan, SettingsConfirmation confirmed)
             throws IOException, InterruptedException {
-        return kit.around(plan.desired(), () -> super.apply(plan, confirmed));
+        return kit.around(plan.desired(), terminal(), () -> super.apply(plan, confirmed));
     }
 
     @Override

@@ -244,13 +244,10 @@ public final class ClusterCreateCommand extends ChangeCommand {
                             .formatted(remote.get()));
         }
         if (change.dryRun) {
-            kit.report(terminal);
+            kit.announce(List.of(), terminal);
             return printDryRun(plan);
         }
-        ChangeResult result =
-                kit.around(
-                        plan.spec(),
-                        () -> creator.apply(plan, change.timeouts(), caller(), terminal));
+        ChangeResult result = creator.apply(plan, kit, change.timeouts(), caller(), terminal);
         if (!request.endsWithBackup() || !output.format.document()) {
             print(result, "Cluster \"%s\" created".formatted(name));
         }
@@ -357,6 +354,7 @@ public final class ClusterCreateCommand extends ChangeCommand {
         ChangeResult created =
                 kit.around(
                         stored,
+                        terminal,
                         () ->
                                 new ChangeResult(
                                         null, name, List.of(), "already created", Duration.ZERO));

@@ -13,6 +13,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -80,9 +81,20 @@ public final class KitInput {
             return Optional.of(kit);
         }
         StoreAddress store = reader.store(kit);
+        if (restoresFromTheKitsStore(spec)) {
+            command.services().kitCheck().warnIfAbandoned(kit, store, command.terminal());
+        }
         mixins(spec, StoreOptions.class).forEach(option -> option.defaultFromKit(store));
         mixins(spec, TrustOption.class).forEach(option -> option.addFromKit(kit.fingerprint()));
         return Optional.of(kit);
+    }
+
+    /// Only the commands that make changes have `--dry-run`.
+    private static boolean restoresFromTheKitsStore(CommandSpec spec) {
+        ParseResult given = spec.commandLine().getParseResult();
+        return spec.findOption("--dry-run") != null
+                && !given.hasMatchedOption("--store")
+                && !given.hasMatchedOption("--store-time");
     }
 
     private static void supplyName(BaseCommand command, String name) {

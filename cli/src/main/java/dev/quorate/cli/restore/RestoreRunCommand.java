@@ -7,6 +7,7 @@ import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.kit.KitRecord;
 import dev.quorate.app.restore.RestoreRequest;
 import dev.quorate.app.restore.RestoreResult;
 import dev.quorate.cli.command.Terminal;
@@ -107,6 +108,16 @@ public final class RestoreRunCommand extends TargetCommand {
                                                 "Restore into new cluster \"%s\""
                                                         .formatted(cluster.name())));
             }
+            // A restore under the same name retires the source's state.
+            Optional<KitRecord> sourceKit = Optional.empty();
+            if (request.destination() instanceof RestoreRequest.NewCluster) {
+                sourceKit =
+                        services()
+                                .kitReader()
+                                .recordOf(
+                                        preview.inputs().plan().base().cluster(),
+                                        givenKit().stream().toList());
+            }
             var result =
                     service.apply(
                             plan,
@@ -114,6 +125,9 @@ public final class RestoreRunCommand extends TargetCommand {
                             change.timeout,
                             caller().confirming(confirmed),
                             terminal);
+            if (sourceKit.isPresent()) {
+                services().kitReader().passOn(sourceKit.get(), result.cluster().orElseThrow());
+            }
             RestorePlan restored = preview.inputs().plan();
             boolean continuesRepository =
                     result.cluster().equals(Optional.of(restored.base().cluster()));

@@ -170,6 +170,29 @@ class SecondAdoptionIT {
     }
 
     @Test
+    void kitOfAnotherEtcdIsTakenOverOnlyAfterAConfirmationByName() throws Exception {
+        Path kit = directory.resolve("prod.kit");
+        Path store = Files.createDirectory(directory.resolve("kit-store"));
+        run("cluster adopt prod --yes --endpoints %s --store file://%s --recovery-kit %s"
+                        .formatted(url(), store, kit))
+                .expect(0);
+        String before = Files.readString(kit);
+        try (ExternalEtcd other = startEtcd("other")) {
+            var elsewhere = new InProcessCli(directory.resolve("elsewhere"));
+            String adopt =
+                    "cluster adopt prod --yes --endpoints %s --recovery-kit %s"
+                            .formatted(other.urls().getFirst(), kit);
+
+            assertThat(elsewhere.run(adopt.split(" ")).expect(7).err())
+                    .contains("are of another etcd cluster");
+
+            assertThat(kit).hasContent(before);
+            assertThat(elsewhere.run((adopt + " --confirm prod").split(" ")).err())
+                    .contains("prod.kit updated");
+        }
+    }
+
+    @Test
     void runningDaemonFollowsAnotherClusterOnlyAfterAConfirmationByName() throws Exception {
         var prod = new AdoptedEtcd(quorate, etcd, directory);
         prod.startDaemon();

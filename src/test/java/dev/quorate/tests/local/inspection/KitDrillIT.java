@@ -84,6 +84,27 @@ class KitDrillIT {
                 .singleElement()
                 .asString()
                 .contains("two scheduled backups are missing");
+        String restore =
+                "restore run --latest --to-file %s --recovery-kit %s"
+                        .formatted(root.resolve("old.db"), drill[3]);
+        assertThat(new InProcessCli(empty, later, Map.of()).run(restore.split(" ")).expect(0).err())
+                .contains("two scheduled backups are missing");
+    }
+
+    @Test
+    void restoredClusterKnowsWhetherTheKitRecoversIt() throws Exception {
+        quorate.create("dev", 1, "3.6.16");
+        String restore = "restore run --latest --local 1 --yes --recovery-kit " + issueKit();
+
+        assertThat(run(restore + " --as copy").expect(0).err())
+                .contains(
+                        "it recovers only the cluster that this one was restored from",
+                        "quorate cluster apply -c copy --recovery-kit copy.kit");
+
+        run("cluster destroy -c dev --confirm dev").expect(0);
+        assertThat(run(restore + " --as dev").expect(0).err()).doesNotContain("outdated");
+        assertThat(run("certs rotate-signing-key -c dev --yes").expect(0).err())
+                .contains("the recovery kit of cluster \"dev\" is outdated");
     }
 
     @Test
@@ -101,6 +122,8 @@ class KitDrillIT {
                 .doesNotContain("cannot run");
 
         run("daemon install --dry-run --identity " + kit).expectRefusal(2, "is a recovery kit");
+        assertThat(run("daemon run --listen off --identity " + kit).expect(2).err())
+                .contains("is a recovery kit");
 
         ProcessHandle.of(daemon.pid()).orElseThrow().destroy();
         daemon.await().expect(0);

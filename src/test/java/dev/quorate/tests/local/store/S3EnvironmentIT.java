@@ -284,7 +284,14 @@ class S3EnvironmentIT {
 
         run(elsewhere, "dr recover-manager" + kit).expect(0);
 
-        run(elsewhere, "backup now -c dev").expect(0);
+        assertThat(run(elsewhere, "backup now -c dev").expect(0).err()).doesNotContain("outdated");
+
+        Files.writeString(ca, Files.readString(certificate.pemFile()).repeat(2));
+        assertThat(
+                        run(KEYS, "dr drill --recovery-kit " + files.resolve("dev.kit"))
+                                .expect(12)
+                                .err())
+                .contains("the CA or the settings of the backup store have changed");
     }
 
     @Test

@@ -114,6 +114,15 @@ public final class AdoptionPlanner {
             return baseline.takeover().map(InheritedBackups::endorsement);
         }
 
+        /// Returns whether a takeover continues backups that were made of an etcd with another
+        /// cluster ID.
+        public boolean takesOverAnotherEtcd() {
+            return baseline.takeover()
+                    .flatMap(InheritedBackups::lineage)
+                    .filter(last -> !last.clusterId().equals(summary.clusterId()))
+                    .isPresent();
+        }
+
         /// Returns whether the spec of a registered cluster changes, under the same signing key.
         public boolean updates() {
             return baseline.active()

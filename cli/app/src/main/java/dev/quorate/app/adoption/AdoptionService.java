@@ -16,6 +16,7 @@ import dev.quorate.app.backup.ClusterStore;
 import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.cluster.StoreAdmission;
 import dev.quorate.app.host.ClusterBinaries;
+import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.takeover.InheritedBackups;
 import dev.quorate.app.takeover.ManagerTakeover;
 import dev.quorate.backup.catalog.LineageManifest;
@@ -99,7 +100,23 @@ public final class AdoptionService {
     /// running daemon picks up a changed spec.
     ///
     /// @param lockTimeout how long an update waits for another command
-    public Adopted apply(Plan plan, Duration lockTimeout, Caller caller, ProgressListener progress)
+    public Adopted apply(
+            Plan plan,
+            KitUpdate kit,
+            Duration lockTimeout,
+            Caller caller,
+            ProgressListener progress)
+            throws IOException, InterruptedException {
+        return kit.around(
+                plan.spec(), progress, () -> adopt(plan, kit, lockTimeout, caller, progress));
+    }
+
+    private Adopted adopt(
+            Plan plan,
+            KitUpdate kit,
+            Duration lockTimeout,
+            Caller caller,
+            ProgressListener progress)
             throws IOException, InterruptedException {
         AdoptedSpec spec = plan.spec();
         Trust trust = plan.baseline().trust();
@@ -127,6 +144,7 @@ public final class AdoptionService {
             if (lineage.isPresent()) {
                 HistoryLedger.of(cluster).takeOver(lineage.get());
             }
+            kit.complete();
             if (!trust.isEmpty()) {
                 takeovers.claimAdopted(cluster, trust.request(), lockTimeout, caller, progress);
             }

@@ -100,6 +100,11 @@ public record Baseline(
                 .orElse(ReplacementSettings.OFF);
     }
 
+    /// Returns the recipients of the backups before this adoption.
+    public List<String> recipients() {
+        return signed.or(() -> stored).map(spec -> spec.backup().recipients()).orElse(List.of());
+    }
+
     /// Returns whether automatic repair was on before this adoption.
     boolean repairs() {
         return replacement().automatic();

@@ -15,6 +15,7 @@ import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.OperationWait;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.backup.ClusterStore;
+import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.store.StoreOpener;
@@ -231,11 +232,18 @@ public final class ClusterCreator {
 
     /// Installs etcd if needed, issues the certificates and starts the members.
     public ChangeResult apply(
-            Plan plan, Timeouts timeouts, Caller caller, ProgressListener progress)
+            Plan plan, KitUpdate kit, Timeouts timeouts, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         installer.binaries(plan.spec().version(), progress);
+        return kit.around(
+                plan.spec(), progress, () -> bootstrap(plan, kit, timeouts, caller, progress));
+    }
 
+    private ChangeResult bootstrap(
+            Plan plan, KitUpdate kit, Timeouts timeouts, Caller caller, ProgressListener progress)
+            throws IOException, InterruptedException {
         try (var cluster = register(plan)) {
+            kit.complete();
             var request =
                     new Cluster.Request(
                             intent(cluster),

@@ -123,7 +123,7 @@ final class ProductionChecklist {
         if (kit.isPresent()) {
             Optional<String> outdated = kit.get().whyOutdated(cluster);
             if (outdated.isPresent()) {
-                return item.note("outdated: " + outdated.get(), RecoveryKits.refresh(name));
+                return item.note("outdated: " + outdated.get(), kit.get().remedy(cluster.state()));
             }
             return item.ok("current");
         }

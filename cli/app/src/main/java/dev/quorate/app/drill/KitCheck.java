@@ -162,6 +162,21 @@ public final class KitCheck {
         return Optional.of("encrypted for " + String.join(", ", encryption.get().recipients()));
     }
 
+    /// Warns if the backups have stopped arriving in the kit's store, which may then be an old one.
+    public void warnIfAbandoned(RecoveryKit kit, StoreAddress store, ProgressListener progress) {
+        try (BackupScope scope =
+                repositories
+                        .openWithoutState(kit.cluster(), StoreChoice.of(store))
+                        .trusting(List.of(kit.fingerprint()))) {
+            Optional<Backup> newest = scope.catalog().newest(scope.requireTrust());
+            if (newest.isPresent()) {
+                whyAbandoned(scope, newest.get()).ifPresent(progress::warning);
+            }
+        } catch (IOException | OperatorException _) {
+            // The command itself reports a store that it cannot use.
+        }
+    }
+
     /// Returns a warning if two scheduled backups are missing. A store has no record that the
     /// backups have moved to another one.
     private Optional<String> whyAbandoned(BackupScope scope, Backup newest) throws IOException {

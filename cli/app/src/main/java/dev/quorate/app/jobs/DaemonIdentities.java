@@ -1,9 +1,12 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Remedy;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.Errors;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.app.kit.KitReader;
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.app.notify.DaemonConfig;
 import dev.quorate.app.status.model.DaemonRecipients;
@@ -38,6 +41,16 @@ public final class DaemonIdentities {
     /// the next use.
     public AgeIdentities load(List<String> named) throws IOException {
         var files = new ArrayList<>(named.stream().map(Path::of).toList());
+        for (Path file : files) {
+            if (KitReader.isKit(file)) {
+                throw ErrorCode.USAGE.error(
+                        "the identity file %s is a recovery kit, which the daemon must not keep"
+                                .formatted(file),
+                        Remedy.check(
+                                "pass it with --recovery-kit instead of --identity, and remove it"
+                                        + " from daemon.yaml"));
+            }
+        }
         if (Files.isDirectory(directory())) {
             try (var saved = Files.list(directory())) {
                 saved.filter(file -> file.toString().endsWith(".txt")).sorted().forEach(files::add);

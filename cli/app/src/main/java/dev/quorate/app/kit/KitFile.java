@@ -42,9 +42,6 @@ final class KitFile implements KitUpdate {
 
     private Optional<RecoveryKit> written = Optional.empty();
 
-    /// Whether the cluster encrypted only for other keys when the command began.
-    private final boolean hadOtherKeys;
-
     /// @param ownKeys the signing keys with which an existing kit is one of this cluster
     KitFile(Clusters clusters, Path file, String cluster, List<VerifyingKey> ownKeys)
             throws IOException {
@@ -57,17 +54,8 @@ final class KitFile implements KitUpdate {
         this.foreign =
                 earlier.filter(kit -> kit.isComplete() && !own.contains(kit.fingerprint()))
                         .isPresent();
-        this.hadOtherKeys = !own.isEmpty() && encryptsOnlyForOthers();
-        requireOutside(clusters.stateRoot(), "the state directory");
-    }
 
-    private boolean encryptsOnlyForOthers() throws IOException {
-        List<String> recipients =
-                clusters.registry()
-                        .readableSpec(cluster)
-                        .map(spec -> spec.backup().recipients())
-                        .orElse(List.of());
-        return !recipients.isEmpty() && !recipients.contains(keys.backupRecipient());
+        requireOutside(clusters.stateRoot(), "the state directory");
     }
 
     private Optional<RecoveryKit> existing() throws IOException {
@@ -163,7 +151,7 @@ final class KitFile implements KitUpdate {
     }
 
     @Override
-    public <T> T around(ClusterSpec desired, Change<T> change)
+    public <T> T around(ClusterSpec desired, NoticeListener notices, Change<T> change)
             throws IOException, InterruptedException {
         StoreAddress store = Stores.complete(clusters.managerState().storeOf(desired));
         if (store.directory().isPresent()) {
@@ -176,6 +164,7 @@ final class KitFile implements KitUpdate {
             result = change.run();
         } catch (IOException | InterruptedException | RuntimeException failed) {
             completeAfter(failed);
+            report(notices);
             throw failed;
         }
         complete();
@@ -196,8 +185,8 @@ final class KitFile implements KitUpdate {
         }
     }
 
-    /// Gives the kit the signing key and the store in force, if the cluster now encrypts for it.
-    private void complete() throws IOException {
+    @Override
+    public void complete() throws IOException {
         ManagerState manager = clusters.managerState();
         Optional<StoredClusterState> state = manager.cluster(cluster);
         if (state.isEmpty() || state.get().record().state() == ClusterRecord.State.DESTROYED) {
@@ -228,11 +217,7 @@ final class KitFile implements KitUpdate {
     }
 
     private RecoveryKit kit(String fingerprint, StoreAddress store) throws IOException {
-        String ca =
-                store.caFile().isPresent()
-                        ? Files.readString(store.caFile().get(), StandardCharsets.ISO_8859_1)
-                        : "";
-        return new RecoveryKit(cluster, fingerprint, store, ca, keys);
+        return new RecoveryKit(cluster, fingerprint, store, KitRecord.readCa(store), keys);
     }
 
     private void write(RecoveryKit kit, ClusterSpec spec) throws IOException {
@@ -267,11 +252,20 @@ final class KitFile implements KitUpdate {
     }
 
     @Override
+    public void announce(List<String> earlierRecipients, NoticeListener notices) {
+        notices.note(
+                "Kit        %s (%s)"
+                        .formatted(file, exists() ? "existing; keeps its keys" : "new"));
+        if (!earlierRecipients.isEmpty() && !earlierRecipients.contains(keys.backupRecipient())) {
+            notices.warning(
+                    "%s has new keys, and cannot open the existing backups; keep the earlier kit or identity too"
+                            .formatted(file));
+        }
+    }
+
+    @Override
     public void report(NoticeListener notices) {
         if (written.isEmpty()) {
-            notices.note(
-                    "Kit        %s (%s)"
-                            .formatted(file, exists() ? "existing; keeps its keys" : "new"));
             return;
         }
         RecoveryKit kit = written.get();
@@ -281,11 +275,6 @@ final class KitFile implements KitUpdate {
         if (earlier.filter(old -> old.isComplete() && !old.lines().equals(kit.lines()))
                 .isPresent()) {
             notices.note("Earlier copies of the kit are outdated. Replace them with this file.");
-        }
-        if (hadOtherKeys) {
-            notices.warning(
-                    "this kit has new keys, and cannot open the existing backups; keep the earlier"
-                            + " kit or identity too");
         }
         if (kit.store()
                 .directory()
@@ -304,11 +293,13 @@ final class KitFile implements KitUpdate {
             return;
         }
         notices.note("If you keep the spec in a file, add these lines under spec.backup:");
-        notices.note(
-                "  encryption: {recipients: [%s]}"
+        notices.report(
+                NoticeListener.Kind.DETAIL,
+                "encryption: {recipients: [%s]}"
                         .formatted(String.join(", ", stored.backup().recipients())));
-        notices.note(
-                "  escrow: {recipients: [%s]}"
+        notices.report(
+                NoticeListener.Kind.DETAIL,
+                "escrow: {recipients: [%s]}"
                         .formatted(String.join(", ", stored.backup().escrow())));
     }
 

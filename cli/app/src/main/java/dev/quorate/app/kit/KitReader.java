@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -83,11 +84,27 @@ public final class KitReader {
         return RecoveryKit.find(file).isPresent();
     }
 
+    /// Returns the record of a cluster's kit: from the state, or else of the kit that a command was
+    /// given.
+    public Optional<KitRecord> recordOf(String cluster, List<RecoveryKit> given)
+            throws IOException {
+        Optional<StoredClusterState> state = clusters.managerState().cluster(cluster);
+        Optional<KitRecord> known =
+                state.isPresent() ? KitRecord.read(state.get()) : Optional.empty();
+        return known.or(() -> given.stream().findFirst().map(KitRecord::of));
+    }
+
     /// Records that a recovered cluster has this kit, unless its escrow has said so.
     public void recordIfUnknown(RecoveryKit kit) throws IOException {
-        StoredClusterState state = clusters.managerState().clusterDirectory(kit.cluster());
-        if (KitRecord.read(state).isEmpty()) {
-            KitRecord.file(state).write(KitRecord.of(kit));
+        passOn(KitRecord.of(kit), kit.cluster());
+    }
+
+    /// Gives a cluster without a record the one of its source, so that an outdated or foreign kit
+    /// is reported.
+    public void passOn(KitRecord kit, String cluster) throws IOException {
+        Optional<StoredClusterState> state = clusters.managerState().cluster(cluster);
+        if (state.isPresent() && KitRecord.read(state.get()).isEmpty()) {
+            KitRecord.file(state.get()).write(kit.withReported(""));
         }
     }
 
@@ -99,8 +116,15 @@ public final class KitReader {
             return Stores.complete(kit.store());
         }
         byte[] pem = kit.storeCa().get().getBytes(StandardCharsets.UTF_8);
-        if (hasContent(kit.store().caFile().orElseThrow(), pem)) {
+        Path original = kit.store().caFile().orElseThrow();
+        if (hasContent(original, pem)) {
             return Stores.complete(kit.store());
+        }
+        if (Files.isRegularFile(original) && Files.isReadable(original)) {
+            // Either file may be the newer one.
+            pem =
+                    (kit.storeCa().get() + "\n" + KitRecord.readCa(kit.store()))
+                            .getBytes(StandardCharsets.UTF_8);
         }
 
         String digest = HexFormat.of().formatHex(Sha256.newDigest().digest(pem), 0, 8);

@@ -1,6 +1,8 @@
 package dev.quorate.app.kit;
 
+import dev.quorate.Remedy;
 import dev.quorate.backup.repository.Stores;
+import dev.quorate.io.Sha256;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -8,18 +10,25 @@ import dev.quorate.manager.state.StateRecord;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.Map;
 import java.util.Optional;
 
 /// The public facts of the last recovery kit that was written for a cluster. It has neither the
 /// kit's path nor a secret. The escrow includes it, so a recovered manager has it too.
 ///
 /// @param store see [StoreAddress#id]
+/// @param access a digest of the store's other settings, and of its CA
 /// @param reported why the kit is outdated, if a command has said so already; otherwise empty
 public record KitRecord(
         int format,
         String fingerprint,
         String store,
+        String access,
         String backupRecipient,
         String escrowRecipient,
         String reported) {
@@ -29,9 +38,49 @@ public record KitRecord(
                 1,
                 kit.fingerprint(),
                 kit.store().id(),
+                access(kit.store(), kit.storeCa().orElse("")),
                 kit.keys().backupRecipient(),
                 kit.keys().escrowRecipient(),
                 "");
+    }
+
+    /// Leaves out the path of the CA file and the profile, which differ between machines.
+    private static String access(StoreAddress store, String ca) {
+        Map<String, String> settings = store.settings();
+        String text =
+                "%s %s %s"
+                        .formatted(
+                                settings.get("s3-region"),
+                                settings.get("s3-path-style"),
+                                ca.strip());
+        return HexFormat.of()
+                .formatHex(Sha256.newDigest().digest(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /// Returns the content of a store's CA file, or an empty string if it has none.
+    static String readCa(StoreAddress store) throws IOException {
+        Optional<Path> file = store.caFile();
+        return file.isEmpty() ? "" : Files.readString(file.get(), StandardCharsets.ISO_8859_1);
+    }
+
+    /// Returns true for an unreadable CA file too, because every use of the store reports that.
+    private boolean reaches(StoreAddress current) {
+        try {
+            return access.equals(access(current, readCa(current)));
+        } catch (IOException _) {
+            return true;
+        }
+    }
+
+    /// Returns false for the record that a restored cluster with a new key has inherited.
+    private boolean isOf(StoredClusterState state) throws IOException {
+        return state.openPki().signer().verifyingKey().andPredecessors().stream()
+                .anyMatch(key -> key.fingerprint().equals(fingerprint));
+    }
+
+    /// Returns the command that gives the cluster a current kit.
+    public Remedy remedy(StoredClusterState state) throws IOException {
+        return isOf(state) ? RecoveryKits.refresh(state.name()) : RecoveryKits.issue(state.name());
     }
 
     /// Returns empty if no kit was written for the cluster.
@@ -52,6 +101,9 @@ public record KitRecord(
 
     Optional<String> whyOutdated(StoredClusterState state, ClusterSpec spec, StoreAddress current)
             throws IOException {
+        if (!isOf(state)) {
+            return Optional.of("it recovers only the cluster that this one was restored from");
+        }
         var reasons = new ArrayList<String>();
         String signer = state.openPki().signer().verifyingKey().fingerprint();
         if (!signer.equals(fingerprint)) {
@@ -59,6 +111,8 @@ public record KitRecord(
         }
         if (!current.id().equals(store) && !Stores.complete(current).id().equals(store)) {
             reasons.add("the backup store is now " + current.id());
+        } else if (!reaches(current) && !reaches(Stores.complete(current))) {
+            reasons.add("the CA or the settings of the backup store have changed");
         }
         if (!spec.backup().recipients().contains(backupRecipient)) {
             reasons.add("new backups are not encrypted for it");
@@ -70,6 +124,7 @@ public record KitRecord(
     }
 
     KitRecord withReported(String reason) {
-        return new KitRecord(format, fingerprint, store, backupRecipient, escrowRecipient, reason);
+        return new KitRecord(
+                format, fingerprint, store, access, backupRecipient, escrowRecipient, reason);
     }
 }

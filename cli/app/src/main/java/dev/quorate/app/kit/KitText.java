@@ -13,6 +13,7 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Composes the file of a kit: instructions for an operator who has nothing else, and then the
@@ -78,8 +79,11 @@ final class KitText {
         if (store.directory().isPresent()) {
             return "The store: the directory " + store.directory().get();
         }
-        return "Access to the store %s: %s"
-                .formatted(store, Stores.prerequisites(store).getFirst());
+        // The kit has the CA.
+        Map<String, String> settings = store.settings();
+        settings.remove("s3-ca");
+        List<String> needed = Stores.prerequisites(StoreAddress.fromSettings(settings));
+        return "Access to the store %s: %s".formatted(store, String.join(", ", needed));
     }
 
     private void addCommands() {

@@ -46,12 +46,23 @@ public interface KitUpdate {
     /// that are then in force.
     ///
     /// @param desired the spec that the change stores
-    default <T> T around(ClusterSpec desired, Change<T> change)
+    /// @param notices learns of a kit that was written although the change failed
+    default <T> T around(ClusterSpec desired, NoticeListener notices, Change<T> change)
             throws IOException, InterruptedException {
         return change.run();
     }
 
-    /// Says what was written or, before [#around], what would be.
+    /// Gives the kit the signing key and the store in force, if the cluster encrypts for it. A
+    /// change calls this as soon as it has registered the cluster, because another command may
+    /// finish its work without the kit.
+    default void complete() throws IOException {}
+
+    /// Says what would be written, before the confirmation.
+    ///
+    /// @param earlierRecipients those for which the existing backups are encrypted
+    default void announce(List<String> earlierRecipients, NoticeListener notices) {}
+
+    /// Says what was written.
     default void report(NoticeListener notices) {}
 
     /// Names the recipients that the operator's own copy of the spec lacks, once the kit is

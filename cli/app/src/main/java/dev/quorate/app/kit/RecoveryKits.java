@@ -8,6 +8,7 @@ import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
@@ -58,6 +59,9 @@ public final class RecoveryKits {
         Optional<StoredClusterState> state = clusters.managerState().cluster(name);
         boolean exists =
                 state.isPresent() && state.get().record().state() != ClusterRecord.State.DESTROYED;
+        if (exists) {
+            requireManager(name);
+        }
         var kit = new KitFile(clusters, file, name, exists ? keysOf(state.get()) : List.of());
         kit.requireOwn();
         return kit;
@@ -67,6 +71,9 @@ public final class RecoveryKits {
     /// of that key's backups.
     public KitUpdate forAdoption(Path file, String name) throws IOException {
         boolean keepsKey = clusters.registry().adoptedBefore(name).isPresent();
+        if (clusters.registry().adoptedSpec(name).isPresent()) {
+            requireOwnSettings(name);
+        }
         return new KitFile(
                 clusters,
                 file,
@@ -88,6 +95,26 @@ public final class RecoveryKits {
                                             .comment("if you want a new kit")));
         }
         return update;
+    }
+
+    /// An outdated state would put its old store or key into the kit.
+    private void requireManager(String name) throws IOException {
+        requireOwnSettings(name);
+        clusters.managerState().clusterDirectory(name).claims().requireCurrent();
+    }
+
+    /// Refuses where the recipients of this state do not reach the backups.
+    private void requireOwnSettings(String name) throws IOException {
+        try (Cluster cluster = clusters.open(name)) {
+            if (cluster.state().settings().onlyRestores() || ClusterRegistry.hasGivenKey(cluster)) {
+                throw ErrorCode.NOT_APPLICABLE.error(
+                        "cannot write a recovery kit: the backups of cluster \"%s\" take their settings from the spec of a daemon, not from this state"
+                                .formatted(name),
+                        Remedy.check(
+                                "create the kit with certs signing-key --recovery-kit and the"
+                                        + " daemon's key, and add its recipients to that spec"));
+            }
+        }
     }
 
     private static List<VerifyingKey> keysOf(StoredClusterState state) throws IOException {
@@ -124,7 +151,7 @@ public final class RecoveryKits {
                 notices.warning(
                         "the recovery kit of cluster \"%s\" is outdated: %s"
                                 .formatted(state.name(), reason));
-                notices.next(refresh(state.name()));
+                notices.next(kit.get().remedy(state));
             }
             KitRecord.file(state).write(kit.get().withReported(reason));
         } catch (IOException | UncheckedIOException | OperatorException _) {
