@@ -17,16 +17,8 @@ To restore only the affected keys into the running cluster, replace `REVISION` w
 quorate restore keys --prefix PREFIX --to-revision REVISION --into ${name} --on-conflict skip -c ${name}${options}
 ```
 
-@if(book.onServers())
-To restore the whole keyspace into a separate cluster, with the spec from "Quorum is lost":
-
-```sh
-quorate restore run -c ${name} --to-revision REVISION --as ${book.successor()}${book.successorHosts()}${options}
-```
-@else
-To restore the whole keyspace into a separate cluster:
+To read the old data in a separate cluster on this machine:
 
 ```sh
 quorate restore run -c ${name} --to-revision REVISION --as ${DnsLabel.withSuffix(name, "-before")} --local 1${options}
 ```
-@endif

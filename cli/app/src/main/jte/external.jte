@@ -36,7 +36,13 @@ journalctl -u ${owner.unit().get()} -n 50
 
 @template.dataDeleted(book)
 
+@if(owner.installation() == KUBEADM || owner.installation().usesSystemd())
+@template.rollBack(book)
+
+Both need the nodes under `hosts` in the spec. Otherwise, follow the next section with `--to-revision` instead of `--latest`.
+@else
 To roll back the whole cluster in place, follow the next section with `--to-revision` and that revision instead of `--latest`.
+@endif
 
 ## Quorum or all data is lost
 
@@ -62,7 +68,7 @@ On each of the other servers, one at a time, quarantine the old data and join. `
 If a majority of the members still have their data, start them instead: that loses nothing. Otherwise, restore all members from one snapshot file. Run the commands as root.
 @endif
 
-You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}. The commands also work on a machine that has never adopted this cluster.
+You need Quorate ${book.facts().toolVersion()} or later, ${book.needed()}. The commands also work on a machine that has never adopted this cluster.
 @if(!book.savesFiles())
 Quorate does not back up ${owner.alsoNeeded()}; keep a copy elsewhere.
 @endif
@@ -89,10 +95,10 @@ quorate restore run -c ${name} --latest --to-file ${SNAPSHOT}${book.newMachineOp
 ```
 
 @if(owner.rancher() && book.savesFiles())
-If a server is new, or the server token was rotated after the restore point, export the saved tokens and configuration. `ESCROW_IDENTITY` is the identity file of an escrow recipient. Delete the exported files after the restore:
+If a server is new, or the server token was rotated after the restore point, export the saved tokens and configuration. Delete the exported files after the restore:
 
 ```sh
-quorate backup export-files -c ${name} --to-dir /root/saved-files${book.storeOptions()} --trust ${book.fingerprint()} --identity ESCROW_IDENTITY
+quorate backup export-files -c ${name} --to-dir /root/saved-files${book.escrowOptions()}
 ```
 @endif
 
@@ -114,11 +120,11 @@ rm ${SNAPSHOT}
 @if(book.savesFiles() && !owner.rancher())
 ## Control plane nodes are lost
 
-Install new nodes with the same addresses and hostnames, SSH, a container runtime, the kubelet and the images. If the manager is lost too, recover it first, as shown below. Then accept each new host key, and restore the files and the data. `ESCROW_IDENTITY` is the identity file of an escrow recipient:
+Install new nodes with the same addresses and hostnames, SSH, a container runtime, the kubelet and the images. If the manager is lost too, recover it first, as shown below. Then accept each new host key, and restore the files and the data:
 
 ```sh
 quorate host trust -c ${name} --replace HOST
-quorate restore run --latest --in-place -c ${name}${book.readOptions()} --identity ESCROW_IDENTITY
+quorate restore run --latest --in-place -c ${name}${book.rebuildOptions()}
 ```
 
 @endif

@@ -1,36 +1,7 @@
 @import dev.quorate.manager.spec.HostSpec
-@import dev.quorate.manager.spec.ManagedSpec
 @param Runbook book
-@param ManagedSpec spec
 !{var facts = book.facts();}
 !{var name = book.name();}
-!{var successor = book.successor();}
-## Everything is lost
-
-You need Quorate ${facts.toolVersion()} or later, ${book.needed()}, and the signing key fingerprint from this page. On a new machine, run:
-
-@if(book.hasEscrow())
-```sh
-quorate dr recover-manager -c ${name}${book.storeOptions()} --identity ESCROW_IDENTITY --trust ${book.fingerprint()}
-@if(book.onServers())
-quorate host trust -c ${name}
-@endif
-quorate dr recover-quorum -c ${name}${book.identity()}
-```
-
-`ESCROW_IDENTITY` is the identity file of an escrow recipient. Put your copy of `daemon.yaml` in the state directory before you install the daemon. The cluster keeps its name, its CAs and its backups, so clients keep their certificates. To use other hosts or addresses, run `quorate host trust -f SPEC`, and add `-f SPEC` to the last command.
-
-@if(book.onServers())
-If `host trust` reports a changed key, compare the fingerprint on the server's console, and add `--replace HOST`.
-@endif
-@else
-@template.restoreElsewhere(book)
-
-This creates a cluster with another name and new CAs, because there is no escrow. To keep both in the future, add `backup.escrow` to the spec.
-@endif
-
-@template.localStoreWarning(book)
-
 ## A member is down
 
 The cluster accepts writes as long as it has quorum, but another failure may stop it. The members are ${String.join(", ", facts.members())}. Replace `MEMBER` below with the failed member. If its data is intact, start it:
@@ -48,63 +19,27 @@ quorate member replace MEMBER -c ${name}
 
 No data is lost: the new member copies everything from the others.
 
+@template.dataDeleted(book)
+
+@template.rollBack(book)
+
 ## Quorum is lost
 
-The cluster cannot accept writes. If a majority of the members still have their data, starting them loses nothing. Try that first:
-
-```sh
-quorate member start -c ${name}
-```
-
-Otherwise, rebuild the cluster in place, so that clients keep their endpoints and certificates. This command compares the surviving members with the backups, and shows the revision that each would recover before it asks for confirmation:
+The cluster cannot accept writes. First mount missing volumes, free disk space and power on the hosts that you can. Then run:
 
 ```sh
 quorate dr recover-quorum -c ${name}${book.readOptions()}
 ```
 
-If no host is usable, restore the latest point into a new cluster. The plan shows the restore point, the data loss and the expected duration.
+The command starts the members whose data is intact. If they are a majority, nothing is lost. Otherwise, it compares the surviving members with the backups, shows the revision that each would recover, and asks for confirmation. It rebuilds the cluster in place, so clients keep their endpoints and certificates.
 
 @if(book.onServers())
-First write the spec of the new cluster. It uses the same servers with other ports and data directories. Replace any lost server in the file, and open the ports in the firewall:
+If hosts are unreachable, the command refuses, because they may still serve clients behind a network partition. Check that they are really down, and then run:
 
 ```sh
-cat > ${successor}.yaml <<'EOF'
-${book.successorSpec(spec)}
-EOF
-```
-
-Check the servers, then plan the restore:
-
-```sh
-quorate doctor -f ${successor}.yaml
+quorate dr recover-quorum -c ${name}${book.readOptions()} --override unreachable-hosts --reason REASON
 ```
 @endif
-
-```sh
-quorate restore plan -c ${name} --latest --as ${successor}${book.successorHosts()}${book.readOptions()}
-```
-
-If the plan is acceptable, run the restore:
-
-```sh
-quorate restore run -c ${name} --latest --as ${successor}${book.successorHosts()}${book.readOptions()}
-quorate cluster status -c ${successor}
-```
-
-Give each client the new endpoints, and a certificate for its user name:
-
-```sh
-quorate cluster endpoints -c ${successor}
-quorate certs issue app --out app-certs -c ${successor}
-```
-
-Destroy the old cluster only when it is no longer needed. The command asks for confirmation, and quarantines the data instead of deleting it:
-
-```sh
-quorate cluster destroy -c ${name}
-```
-
-@template.dataDeleted(book)
 
 ## The manager is lost
 
@@ -124,8 +59,57 @@ Local members continue to run, and existing connections are not affected. New co
 
 @template.recoverState(book)
 
-If the state cannot be recovered, restore into a new cluster from the backup store, on any machine with Quorate. Its clients need new certificates:
+If the state cannot be recovered, replace the cluster. The new one has another name and new CAs.
 
 @template.restoreElsewhere(book)
 
 @template.localStoreWarning(book)
+
+## Everything is lost
+
+@if(book.hasEscrow())
+The cluster keeps its name, its CAs and its backups, so clients keep their certificates.
+
+@template.newManager(book)
+
+```sh
+quorate dr recover-manager -c ${name}${book.escrowOptions()}
+@if(book.onServers())
+quorate host trust -c ${name}
+@endif
+quorate dr recover-quorum -c ${name}${book.identity()}
+quorate daemon install${book.daemonOptions()}
+```
+
+@if(book.onServers())
+`dr recover-manager` succeeds although no member responds. If `host trust` reports a changed key, compare the fingerprint on the server's console, and add `--replace HOST`.
+
+To use other hosts or addresses, copy `clusters/${name}/cluster.yaml` from the state directory and change its `hosts`. Then pass the copy with `-f SPEC` to `host trust`, instead of `-c`, and to `dr recover-quorum`.
+@endif
+@else
+There is no escrow, so the cluster cannot keep its name and its CAs. To keep both in the future, create a recovery kit with `cluster apply --recovery-kit FILE`. You need Quorate ${facts.toolVersion()} or later, ${book.needed()}.
+
+@template.restoreElsewhere(book)
+@endif
+
+## Checklist after a restore
+
+```sh
+quorate cluster status -c ${name}
+quorate cluster endpoints -c ${name}
+quorate member quarantine list -c ${name}
+```
+
+1. **Health.** The status is healthy, and the daemon is running. If the cluster has fewer members than before, add hosts and run `cluster scale`.
+
+2. **Endpoints.** If spares were used, update clients and load balancers, and remove the lost hosts there. The daemon or `cluster apply` runs the `endpointsChanged` hook.
+
+3. **Clients.** Restart those that do not relist after a compacted watch. For Kubernetes, restart the API servers, the controller managers and the schedulers, so that no cache outlives the restore.
+
+4. **Lost writes.** Tell the owners of the applications which period is missing. `backup log` shows the archived changes of the previous lineage, and `restore keys` copies single keys from it.
+
+5. **Leases and users.** Lease TTLs have restarted, so locks may be held longer than usual. Repeat the changes to users, roles and passwords that were made after the restored snapshot.
+
+6. **Backups.** Test the restore as shown below, and generate the runbook again.
+
+7. **Old data.** When you no longer need an undo, delete the quarantined data with `member quarantine purge`, and release the saved backup with `backup release`.

@@ -2,13 +2,14 @@
 @param Runbook book
 !{var facts = book.facts();}
 @if(book.hasEscrow())
-On a new machine, recover the spec, the keys and the hosts' public keys from the escrow. `ESCROW_IDENTITY` is the identity file of an escrow recipient. The command checks the escrow's signature, takes over from the old manager, and ends with the status:
+@template.newManager(book)
 
 ```sh
-quorate dr recover-manager -c ${book.name()}${book.storeOptions()} --identity ESCROW_IDENTITY --trust ${book.fingerprint()}
+quorate dr recover-manager -c ${book.name()}${book.escrowOptions()}
+quorate daemon install${book.daemonOptions()}
 ```
 
-Then put your copy of `daemon.yaml` in the state directory, or no notification is sent, and install the daemon there. If the old manager returns, retire it with `cluster forget`.
+The first command checks the escrow's signature, recovers the spec, the keys and the hosts' public keys, and takes over from the old manager. If the old manager returns, retire it with `cluster forget`.
 
 ### Without the escrow
 @endif
@@ -18,10 +19,11 @@ The keys and the journal are in the state at `${facts.sharedState().get()}`. Any
 @elseif(facts.spec() instanceof AdoptedSpec)
 The cluster is not affected, but it is no longer backed up. Existing backups can be restored as shown above. New backups in the same folder need the signing key from `${facts.stateRoot().toString()}`. If you have a copy of that directory, put it at the same path, then check:
 @else
-The state directory `${facts.stateRoot().toString()}` holds the CAs, the signing key and the journal, which are required to manage the cluster. Restore it promptly. If you have a copy, put it at the same path with the same owner, then check:
+The state directory `${facts.stateRoot().toString()}` holds the CAs, the signing key and the journal, which are required to manage the cluster. If you have a copy, put it at the same path with the same owner, then check:
 @endif
 
 ```sh
 quorate cluster status -c ${book.name()}
 quorate ops list
+quorate daemon install${book.daemonOptions()}
 ```

@@ -1,12 +1,18 @@
 @param Runbook book
 !{var name = book.name();}
 !{var successor = book.successor();}
-```sh
-quorate backup list -c ${name}${book.storeOptions()}
-quorate restore plan -c ${name} --latest --as ${successor}${book.successorHosts()}${book.newMachineOptions()}
-quorate restore run -c ${name} --latest --as ${successor}${book.successorHosts()}${book.newMachineOptions()}
-```
-
 @if(book.onServers())
-These commands need `${successor}.yaml` from "Quorum is lost", and the SSH key that it names. On a new machine, record the host keys first with `quorate host trust -f ${successor}.yaml`.
+Write a `SPEC` for the cluster `${successor}`, with its `hosts` and the SSH key. On a server whose old member still runs, choose another `clientPort` and `peerPort`.
 @endif
+
+Restore the latest point into a new cluster, on any machine with Quorate. Then give each client the new endpoints, and a certificate for its user name:
+
+```sh
+@if(book.onServers())
+quorate host trust -f SPEC
+@endif
+quorate restore run -c ${name} --latest --as ${successor}${book.successorHosts()}${book.newMachineOptions()}
+quorate cluster endpoints -c ${successor}
+quorate certs issue app --out app-certs -c ${successor}
+quorate daemon install
+```

@@ -20,6 +20,12 @@ Generated ${Text.time(facts.at())} by Quorate ${facts.toolVersion()}. Regenerate
 | State directory | `${facts.stateRoot().toString()}` |
 @endif
 | Notifications | `daemon.yaml` in `${facts.stateRoot().toString()}`, if you use it. No backup or escrow contains this file, so keep a copy with your secrets. |
+@if(book.onServers())
+| SSH key | ${book.sshKeys()}. No backup, escrow or recovery kit contains it, so keep a copy with your secrets. |
+@endif
+@if(facts.hasKit())
+| Recovery kit | `${book.kit()}` in the commands below stands for your copy. It gives full control, so delete it from the manager after use. |
+@endif
 | Backup store | `${book.store()}`, folder `${name}` |
 | Signing key | `${facts.fingerprint()}` |
 @if(facts.backups().problem().isPresent())
@@ -46,10 +52,10 @@ Generated ${Text.time(facts.at())} by Quorate ${facts.toolVersion()}. Regenerate
 | Secondary store | If the backup store is lost, use `${ShellText.arguments(backup.secondary().get().arguments()).strip()}` in the commands below. |
 @endif
 @if(facts.encrypted())
-| Encrypted for | ${String.join(", ", backup.recipients())}. Replace `FILE` below with the identity file of a recipient. |
+| Encrypted for | ${String.join(", ", backup.recipients())}${facts.hasKit() ? "" : ". Replace `FILE` below with the identity file of a recipient."} |
 @endif
 @if(book.hasEscrow())
-| Escrow recipients | ${String.join(", ", backup.escrow())} |
+| Escrow recipients | ${String.join(", ", backup.escrow())}${facts.hasKit() ? "" : ". Replace `ESCROW_IDENTITY` below with the identity file of a recipient."} |
 @endif
 
 @if(facts.spec() instanceof ManagedSpec managed)
@@ -73,8 +79,8 @@ quorate cluster status -c ${name}
 quorate backup list -c ${name}${book.storeOverride()}
 ```
 
-@if(facts.spec() instanceof ManagedSpec managed)
-@template.managed(book, managed)
+@if(facts.spec() instanceof ManagedSpec)
+@template.managed(book)
 @elseif(facts.spec() instanceof AdoptedSpec adopted && adopted.access().statefulSet().isPresent())
 @template.statefulSet(book, book.owner(adopted), adopted.access().statefulSet().get())
 @elseif(facts.spec() instanceof AdoptedSpec adopted)
@@ -83,7 +89,7 @@ quorate backup list -c ${name}${book.storeOverride()}
 
 ## Test the restore
 
-A drill restores into a scratch cluster, compares every key and removes the cluster. It also measures the recovery time shown above.
+A drill restores into a scratch cluster, compares every key and removes the cluster. It also measures the recovery time.
 
 ```sh
 quorate dr drill -c ${name}${book.readOptions()}

@@ -77,7 +77,9 @@ ${kubectl} rollout status statefulset ${set.name()}
 
 @template.dataDeleted(book)
 
-To roll back the whole cluster in place, follow the next section with `--to-revision` and that revision instead of `--latest`.
+Before you change the whole cluster, pause any operator or GitOps controller that manages the StatefulSet.
+
+@template.rollBack(book)
 
 ## Quorum or all data is lost
 
@@ -89,7 +91,7 @@ quorate restore run --latest --in-place -c ${name}${book.readOptions()}
 
 This scales the StatefulSet to zero and up again, and quarantines the old data on its volumes. If it is interrupted, run it again. Quorate does not back up ${owner.alsoNeeded()}; keep a copy elsewhere.
 
-If Kubernetes is lost too, write a snapshot file on any machine. You need Quorate ${book.facts().toolVersion()} or later, and ${book.needed()}:
+If Kubernetes is lost too, write a snapshot file on any machine. You need Quorate ${book.facts().toolVersion()} or later, ${book.needed()}:
 
 ```sh
 quorate restore run -c ${name} --latest --to-file ${name}.db${book.newMachineOptions()}

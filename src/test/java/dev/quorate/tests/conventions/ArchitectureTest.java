@@ -293,7 +293,7 @@ class ArchitectureTest {
                     # Only takeovers in format 1 and the local spool need no endorsement.
                     (Signing|Verifying)Key.succeeding: ClusterPki SigningKey Spool Successions
                     # Only SettingsGate stores a spec or creates settings for upload. The others print or compare a spec, or change other files.
-                    SpecWriter.yaml: InheritedSettings Relocation Runbook ServerSpec SettingsGate SettingsInForce SpecDiff SpecLoader
+                    SpecWriter.yaml: InheritedSettings Relocation ServerSpec SettingsGate SettingsInForce SpecDiff SpecLoader
                     (File|Etcd)?StateStore.changeFiles: ChainKeys ControlPlaneRebuild EscrowArchive HostTrust ManagerRecovery SettingsGate StateContent StoredClusterState
                     Released.<init>: SettingsGate
                     (StoreClaims.publish|Escrow.update): BackupRepository

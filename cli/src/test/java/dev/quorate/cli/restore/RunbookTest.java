@@ -48,17 +48,6 @@ class RunbookTest {
         assertThat(book).containsPattern("`daemon.yaml`.*keep a copy");
     }
 
-    @Test
-    void destroysOldClusterLastAndWithConfirmation() {
-        var lost = book.substring(book.indexOf("## Quorum is lost"), book.indexOf("## Data was"));
-
-        assertThat(lost.lines().filter(line -> line.startsWith("quorate ")))
-                .endsWith(
-                        "quorate cluster endpoints -c dev-new",
-                        "quorate certs issue app --out app-certs -c dev-new",
-                        "quorate cluster destroy -c dev");
-    }
-
     /// A cluster has an even number of voters between two single-member changes.
     @Test
     void suggestsValidNameAndSizeForNewCluster() throws IOException {
@@ -78,7 +67,7 @@ class RunbookTest {
         var written = shell.run("dr", "runbook", "-c", longest).out();
 
         assertThat(RESTORED.matcher(written).results())
-                .hasSize(7)
+                .hasSize(3)
                 .allSatisfy(restored -> {
                     assertThatCode(() -> DnsLabel.ofNewCluster(restored.group(1)))
                             .doesNotThrowAnyException();

@@ -224,20 +224,16 @@ class ClientsIT {
         assertThat(runbook)
                 .contains(
                         "sudo systemctl start quorate-etcd-prod",
-                        "--as prod-new -f prod-new.yaml\n")
-                .doesNotContain("New connections fail", "--local");
-        var spec = Fleet.file(quorate, runbook.split("<<'EOF'\n")[1].split("\nEOF\n")[0]);
+                        "| SSH key | `%s`".formatted(fleet.hosts().identityFile()))
+                .doesNotContain("New connections fail", "--local 3");
+        String spec =
+                fleet.spec("prod-new", 3, 3)
+                        .replace(", zone:", ", clientPort: 2479, peerPort: 2480, zone:");
+        String restore =
+                runbook.replaceFirst(
+                        "(?s).*\nquorate (restore run [^\n]* -f SPEC [^\n]*).*", "$1 --yes");
         quorate.succeed(
-                "restore",
-                "run",
-                "-c",
-                "prod",
-                "--latest",
-                "--as",
-                "prod-new",
-                "-f",
-                spec,
-                "--yes");
+                restore.replace("SPEC", Fleet.file(quorate, spec)).replace("'", "").split(" "));
 
         var restored = quorate.cluster("prod-new", Fleet.VERSION);
         assertThat(restored.etcdctl(restored.endpoints().getFirst(), "get", "kept"))

@@ -28,9 +28,8 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /// Causes each incident that the runbook covers, and recovers by running the runbook's commands.
 class RunbookIT {
@@ -47,7 +46,7 @@ class RunbookIT {
     @Test
     void recoversUnencryptedClusterWithDirectoryStore() throws Exception {
         try (var fixture = ArchivedCluster.start(root.resolve("home"), "--local", "3")) {
-            runAll(new Scenario(fixture, Optional.empty()));
+            runAll(new Scenario(fixture, Map.of()));
         }
     }
 
@@ -67,8 +66,26 @@ class RunbookIT {
                             .formatted(server.endpoint());
             var file = encryption.writeSpec(stateRoot, 3, bucket);
             try (var fixture = ArchivedCluster.start(stateRoot, "-f", file.toString())) {
-                runAll(new Scenario(fixture, Optional.of(encryption)));
+                runAll(
+                        new Scenario(
+                                fixture,
+                                Map.of(
+                                        "FILE",
+                                        encryption.identity(),
+                                        "ESCROW_IDENTITY",
+                                        encryption.recovery())));
             }
+        }
+    }
+
+    @Test
+    void recoversClusterWithRecoveryKit() throws Exception {
+        Path kit = root.resolve("dev.kit");
+        String store = "--store=file://" + Files.createDirectory(root.resolve("store"));
+        try (var fixture =
+                ArchivedCluster.start(
+                        root.resolve("home"), "--local", "3", store, "--recovery-kit=" + kit)) {
+            runAll(new Scenario(fixture, Map.of("dev.kit", kit)));
         }
     }
 
@@ -77,20 +94,24 @@ class RunbookIT {
         scenario.loseMember();
         scenario.deleteData();
         scenario.fixture.stopArchiver();
+        scenario.rollBackAndUndo();
         scenario.loseManager();
         scenario.loseQuorum();
         scenario.loseEverything();
         scenario.drill();
-        scenario.destroyOldCluster();
     }
 
     private final class Scenario {
         private final ArchivedCluster fixture;
-        private final Optional<EncryptionFixture> encryption;
 
-        Scenario(ArchivedCluster fixture, Optional<EncryptionFixture> encryption) {
+        /// The files that replace the runbook's placeholders. Empty without encryption and escrow.
+        private final Map<String, Path> keyFiles;
+
+        private String revisionBeforeDelete = "";
+
+        Scenario(ArchivedCluster fixture, Map<String, Path> keyFiles) {
             this.fixture = fixture;
-            this.encryption = encryption;
+            this.keyFiles = keyFiles;
         }
 
         private String runbook() {
@@ -104,10 +125,12 @@ class RunbookIT {
         /// Runs a runbook command, replacing the identity placeholder with the real file.
         private String execute(InProcessCli by, List<String> command) {
             var words = new ArrayList<>(command);
-            encryption.ifPresent(keys -> {
-                Collections.replaceAll(words, "FILE", keys.identity().toString());
-                Collections.replaceAll(words, "ESCROW_IDENTITY", keys.recovery().toString());
-            });
+            Collections.replaceAll(words, "app-certs", by.stateRoot() + "-certs");
+            keyFiles.forEach((name, file) -> Collections.replaceAll(words, name, file.toString()));
+            if (words.getFirst().equals("daemon")) {
+                // StartPagesIT installs the unit on a test host.
+                words.add("--dry-run");
+            }
             var run = by.confirming(ArchivedCluster.NAME, words.toArray(String[]::new));
             assertThat(run.exitCode()).as(run.toString()).isIn(DONE_OR_WARNED);
             return run.out();
@@ -159,7 +182,7 @@ class RunbookIT {
             fixture.etcdctl("del", "app/", "--prefix");
             fixture.awaitArchived(fixture.keys.put("later", value("1")));
             var deleted = section("Data was deleted");
-            assertThat(deleted).hasSize(4);
+            assertThat(deleted).hasSize(6);
             execute(deleted.get(1));
             var find = new ArrayList<>(deleted.get(0));
             find.addAll(List.of("-o", "json"));
@@ -171,6 +194,7 @@ class RunbookIT {
                             .path("revisionBefore")
                             .asString();
 
+            revisionBeforeDelete = before;
             var keys = with(with(deleted.get(2), "--prefix", "app/"), "--to-revision", before);
             assertThat(fixture.keys.count("app/")).isZero();
             execute(keys);
@@ -189,6 +213,22 @@ class RunbookIT {
             destroy(fixture.quorate, "dev-before");
         }
 
+        void rollBackAndUndo() throws Exception {
+            var deleted = section("Data was deleted");
+            assertThat(read("later")).isEqualTo("1");
+
+            execute(with(deleted.get(4), "--to-revision", revisionBeforeDelete));
+            assertThat(read("later")).isEmpty();
+
+            execute(deleted.get(5));
+            assertThat(read("later")).isEqualTo("1");
+            assertThat(section("Checklist")).hasSize(3).allSatisfy(this::execute);
+        }
+
+        private String read(String key) throws Exception {
+            return fixture.etcdctl("get", key, "--print-value-only").strip();
+        }
+
         void loseManager() throws Exception {
             fixture.quorate.run("backup", "now", "-c", ArchivedCluster.NAME);
             var lost = section("The manager is lost");
@@ -196,14 +236,15 @@ class RunbookIT {
             var copy = Files.createDirectory(root.resolve("copy"));
             moveAllButMembers(stateRoot, copy);
             moveAllButMembers(copy, stateRoot);
-            lost.subList(lost.size() - 5, lost.size() - 3).forEach(this::execute);
-            if (encryption.isPresent()) {
-                assertThat(lost).hasSize(6);
+            lost.subList(lost.size() - 7, lost.size() - 4).forEach(this::execute);
+            if (!keyFiles.isEmpty()) {
+                assertThat(lost).hasSize(9);
                 moveAllButMembers(stateRoot, Files.createDirectory(root.resolve("lost")));
                 assertThat(execute(lost.get(0))).contains("HEALTHY");
+                execute(lost.get(1));
             }
 
-            restoreElsewhere("second-manager", lost.subList(lost.size() - 3, lost.size()));
+            restoreElsewhere("second-manager", lost.subList(lost.size() - 4, lost.size()));
         }
 
         /// Leaves member data in place, as if it were outside the state directory.
@@ -217,7 +258,7 @@ class RunbookIT {
 
         void loseQuorum() throws Exception {
             var lost = section("Quorum is lost");
-            assertThat(lost).hasSize(8);
+            assertThat(lost).hasSize(1);
             MemberProcess.under(members()).subList(0, 2).forEach(MemberProcess::kill);
             execute(lost.get(0));
             awaitHealthy();
@@ -226,34 +267,26 @@ class RunbookIT {
                 member.kill();
                 DurableFiles.deleteTree(member.dataDirectory().resolve("member"));
             }
-            // The next commands restore into a new cluster, as an alternative to this one.
-            execute(Stream.concat(lost.get(1).stream(), Stream.of("--dry-run")).toList());
-            lost.subList(2, 5).forEach(this::execute);
-            assertThat(execute(lost.get(5))).contains("https://127.0.0.1:");
-            var issue = new ArrayList<>(lost.get(6));
-            Collections.replaceAll(issue, "app-certs", root.resolve("app-certs").toString());
-            assertThat(execute(issue)).contains("app-certs/key.pem");
-            expectKey(fixture.quorate, "dev-new", "app/2");
-            destroy(fixture.quorate, "dev-new");
+            execute(lost.get(0));
+            expectKey(fixture.quorate, "dev", "app/2");
         }
 
         void loseEverything() throws Exception {
             MemberProcess.killAll(fixture.quorate.stateRoot());
             var lost = section("Everything is lost");
-            if (encryption.isEmpty()) {
+            if (keyFiles.isEmpty()) {
                 restoreElsewhere("new-machine", lost);
                 return;
             }
-            assertThat(lost).hasSize(2);
+            assertThat(lost).hasSize(3);
             DurableFiles.deleteTree(fixture.quorate.stateRoot());
-            execute(lost.get(0));
-            execute(lost.get(1));
+            lost.forEach(this::execute);
             expectKey(fixture.quorate, "dev", "app/0");
         }
 
         private void restoreElsewhere(String place, List<List<String>> commands) throws Exception {
             var elsewhere = new InProcessCli(root.resolve(place));
-            assertThat(commands).hasSize(3);
+            assertThat(commands).hasSize(4);
             commands.forEach(command -> execute(elsewhere, command));
             expectKey(elsewhere, "dev-new", "app/0");
             destroy(elsewhere, "dev-new");
@@ -262,14 +295,6 @@ class RunbookIT {
         void drill() {
             var drill = section("Test the restore");
             assertThat(drill).hasSize(2).allSatisfy(this::execute);
-        }
-
-        /// Runs last, because all other sections need this cluster.
-        void destroyOldCluster() {
-            var destroy = new ArrayList<>(section("Quorum is lost").getLast());
-            assertThat(destroy).containsExactly("cluster", "destroy", "-c", ArchivedCluster.NAME);
-
-            execute(destroy);
         }
 
         private void awaitHealthy() {

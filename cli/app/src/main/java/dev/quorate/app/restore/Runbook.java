@@ -4,14 +4,10 @@ import dev.quorate.ShellText;
 import dev.quorate.Text;
 import dev.quorate.app.backup.ControlPlaneBackup;
 import dev.quorate.backup.repository.Stores;
-import dev.quorate.manager.release.Machine;
 import dev.quorate.manager.spec.AdoptedSpec;
-import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
-import dev.quorate.manager.spec.codec.SpecWriter;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.value.DnsLabel;
-import dev.quorate.manager.spec.value.HostPath;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import java.net.URI;
@@ -81,7 +77,7 @@ record Runbook(RunbookFacts facts) {
     }
 
     /// Returns the options that select the store on a machine that does not know the cluster.
-    String storeOptions() {
+    private String storeOptions() {
         return ShellText.arguments(
                 facts.backups()
                         .store()
@@ -90,8 +86,40 @@ record Runbook(RunbookFacts facts) {
                         .orElse(facts.storeArguments()));
     }
 
+    /// Returns the name that stands for the recovery kit. Quorate does not keep the real path.
+    String kit() {
+        return name() + ".kit";
+    }
+
+    private String kitOption() {
+        return " --recovery-kit " + kit();
+    }
+
+    /// Returns the option that decrypts the backups.
     String identity() {
-        return facts.encrypted() ? " --identity FILE" : "";
+        if (!facts.encrypted()) {
+            return "";
+        }
+        return facts.hasKit() ? kitOption() : " --identity FILE";
+    }
+
+    /// Returns the option of `daemon install`. Only scheduled drills need a key on the manager.
+    String daemonOptions() {
+        return facts.spec().drills().isPresent() ? identity() : "";
+    }
+
+    /// Returns the options of a command that reads the backups and the escrow on the manager.
+    String rebuildOptions() {
+        return facts.hasKit()
+                ? storeOverride() + kitOption()
+                : readOptions() + " --identity ESCROW_IDENTITY";
+    }
+
+    /// Returns the options of a command that reads the escrow on any machine.
+    String escrowOptions() {
+        return facts.hasKit()
+                ? storeOverride() + kitOption()
+                : storeOptions() + " --identity ESCROW_IDENTITY --trust " + fingerprint();
     }
 
     /// Returns the options of a command that reads keys and values on the manager.
@@ -101,25 +129,20 @@ record Runbook(RunbookFacts facts) {
 
     /// Returns the options of a command that reads keys and values on any machine.
     String newMachineOptions() {
-        return storeOptions() + " --trust " + fingerprint() + identity();
+        return facts.hasKit()
+                ? storeOverride() + kitOption()
+                : storeOptions() + " --trust " + fingerprint() + identity();
     }
 
     /// Lists what a new machine needs to read the backups.
     String needed() {
         var needed = new ArrayList<String>();
         needed.add("access to `%s`".formatted(store()));
-        List<String> prerequisites =
-                facts.backups().store().map(Stores::prerequisites).orElse(List.of());
-        if (!prerequisites.isEmpty()) {
-            String copy =
-                    Machine.current().container()
-                            ? ""
-                            : " (`daemon install` keeps a copy of the variables in"
-                                    + " `/etc/quorate/store.env`)";
-            needed.add(String.join(", ", prerequisites) + copy);
-        }
-        if (facts.encrypted()) {
-            needed.add("the age identity of a recipient in `FILE`");
+        needed.addAll(facts.storePrerequisites());
+        if (facts.hasKit()) {
+            needed.add("and the recovery kit `%s`".formatted(kit()));
+        } else if (facts.encrypted()) {
+            needed.add("and the age identity of a recipient in `FILE`");
         }
         return String.join(", ", needed);
     }
@@ -131,46 +154,18 @@ record Runbook(RunbookFacts facts) {
 
     /// Returns the option that places the members of the replacement cluster.
     String successorHosts() {
-        return onServers()
-                ? " -f %s.yaml".formatted(successor())
-                : " --local " + facts.spec().membersForNewCluster();
+        return onServers() ? " -f SPEC" : " --local " + facts.spec().membersForNewCluster();
     }
 
-    /// Returns the spec of the replacement cluster. It has other ports and data directories, so
-    /// that it fits next to the old members, and no hook or extra names, so that no client moves to
-    /// it by accident.
-    String successorSpec(ManagedSpec spec) {
-        var hosts =
-                spec.hosts().stream()
-                        .filter(host -> !host.draining())
-                        .map(host ->
-                                new HostSpec(
-                                        host.name(),
-                                        host.address(),
-                                        host.zone(),
-                                        host.ssh(),
-                                        otherPort(host.clientPort()),
-                                        otherPort(host.peerPort()),
-                                        new HostPath(host.dataDir() + "-new"),
-                                        false))
-                        .toList();
-        var tls = new ClusterSpec.TlsSettings(spec.tls().leafValidity(), spec.tls().caValidity());
-        var next =
-                new ManagedSpec(
-                        successor(),
-                        spec.version(),
-                        spec.membersForNewCluster(),
-                        hosts,
-                        spec.etcd(),
-                        tls,
-                        List.of(),
-                        spec.replacement(),
-                        spec.policies());
-        return SpecWriter.yaml(next).strip();
-    }
-
-    private static int otherPort(int port) {
-        return port < 65_000 ? port + 100 : port - 100;
+    /// Names the private SSH keys in the spec, which no backup contains.
+    String sshKeys() {
+        String files =
+                facts.spec().hosts().stream()
+                        .flatMap(host -> host.ssh().flatMap(SshTarget::identityFile).stream())
+                        .distinct()
+                        .map("`%s`"::formatted)
+                        .collect(Collectors.joining(", "));
+        return files.isEmpty() ? "the one that OpenSSH uses for the hosts" : files;
     }
 
     /// Escapes text for a cell of a table.

@@ -19,7 +19,9 @@ import java.util.Optional;
 /// @param known the members of an adopted cluster as last observed
 /// @param sharedState the URL of the state, unless it is in the state directory
 /// @param storeArguments options for every command, if the backup store is not the one in the spec
+/// @param storePrerequisites what a new machine needs to read the store, such as credentials
 /// @param fingerprint identifies the key that signs the backups
+/// @param hasKit whether a recovery kit has the current fingerprint, store and identities
 record RunbookFacts(
         ClusterSpec spec,
         List<String> members,
@@ -27,7 +29,9 @@ record RunbookFacts(
         Path stateRoot,
         Optional<String> sharedState,
         List<String> storeArguments,
+        List<String> storePrerequisites,
         String fingerprint,
+        boolean hasKit,
         Backups backups,
         String toolVersion,
         Instant at) {

@@ -7,9 +7,11 @@ import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.backup.Repositories;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.kit.KitRecord;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.HistoryLedger;
+import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.status.RepositorySummary;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.DurableFiles;
@@ -18,6 +20,8 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.plan.model.Intent.Placement;
+import dev.quorate.manager.release.Machine;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.StateStore;
 
 import org.jspecify.annotations.Nullable;
@@ -80,7 +84,9 @@ public final class RunbookService {
                                     .filter(StateStore::shared)
                                     .map(state -> state.location("")),
                             storeArguments,
+                            backups.store().map(RunbookService::prerequisites).orElse(List.of()),
                             key.fingerprint(),
+                            hasCurrentKit(cluster),
                             backups,
                             BuildVersion.read(),
                             now);
@@ -90,6 +96,22 @@ public final class RunbookService {
             }
             return new Result(lines, backups.problem());
         }
+    }
+
+    private static List<String> prerequisites(StoreAddress store) {
+        List<String> needed = Stores.prerequisites(store);
+        if (needed.isEmpty() || Machine.current().container()) {
+            return needed;
+        }
+        return List.of(
+                String.join(", ", needed)
+                        + " (`daemon install` keeps a copy of the variables in"
+                        + " `/etc/quorate/store.env`)");
+    }
+
+    private static boolean hasCurrentKit(Cluster cluster) throws IOException {
+        Optional<KitRecord> kit = KitRecord.read(cluster.state());
+        return kit.isPresent() && kit.get().whyOutdated(cluster).isEmpty();
     }
 
     private static boolean followsMinority(Cluster cluster) throws IOException {

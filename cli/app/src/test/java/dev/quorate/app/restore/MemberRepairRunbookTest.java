@@ -155,7 +155,9 @@ class MemberRepairRunbookTest {
                         Path.of("/var/lib/quorate"),
                         Optional.empty(),
                         List.of(),
+                        List.of(),
                         "SHA256:key",
+                        /* hasKit= */ false,
                         noBackups,
                         "0.1.0",
                         Instant.EPOCH);
