@@ -79,7 +79,7 @@ class CommandDocumentationTest {
     void takesTrustIfItReadsAStore(HelpPage page) {
         var command = page.command();
         if (command.findOption("--store") != null
-                && !command.name().matches("create|runbook|doctor|demo")) {
+                && !command.name().matches("create|runbook|doctor|demo|signing-key")) {
             assertThat(command.findOption("--trust")).isNotNull();
         }
     }

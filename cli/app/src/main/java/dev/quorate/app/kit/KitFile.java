@@ -220,14 +220,29 @@ final class KitFile implements KitUpdate {
         return new RecoveryKit(cluster, fingerprint, store, KitRecord.readCa(store), keys);
     }
 
+    /// Writes the kit of a cluster that has no state on this machine.
+    RecoveryKit writeForPod(VerifyingKey key, StoreAddress store) throws IOException {
+        RecoveryKit kit = kit(key.fingerprint(), store);
+        write(KitText.ofPod(kit, fileName()));
+        written = Optional.of(kit);
+        return kit;
+    }
+
+    private String fileName() {
+        return Objects.requireNonNull(file.getFileName()).toString();
+    }
+
     private void write(RecoveryKit kit, ClusterSpec spec) throws IOException {
+        write(KitText.of(kit, spec, fileName()));
+    }
+
+    private void write(String text) throws IOException {
         // The file may have changed during a prompt.
         Optional<RecoveryKit> present = existing();
         if (present.isPresent() && !present.get().keys().equals(keys)) {
             throw occupied("another command has written a kit there");
         }
-        String name = Objects.requireNonNull(file.getFileName()).toString();
-        byte[] content = KitText.of(kit, spec, name).getBytes(StandardCharsets.UTF_8);
+        byte[] content = text.getBytes(StandardCharsets.UTF_8);
         try {
             if (present.isPresent()) {
                 DurableFiles.replace(target(), content);

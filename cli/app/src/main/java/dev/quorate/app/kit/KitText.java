@@ -21,24 +21,37 @@ import java.util.Optional;
 final class KitText {
     private final List<String> comments = new ArrayList<>();
     private final RecoveryKit kit;
-    private final ClusterSpec spec;
+
     private final String file;
 
-    private KitText(RecoveryKit kit, ClusterSpec spec, String file) {
+    private KitText(RecoveryKit kit, String file) {
         this.kit = kit;
-        this.spec = spec;
         this.file = file;
     }
 
     /// @param file the name with which the commands refer to the kit
     static String of(RecoveryKit kit, ClusterSpec spec, String file) {
-        var text = new KitText(kit, spec, file);
+        var text = new KitText(kit, file);
         text.addIntroduction();
-        text.addMissingParts();
+        text.addMissingLogins(spec);
         text.addCommands();
-        text.comments.add("Quorate reads the remaining lines. Do not edit them.");
+        text.addStoreCommands(spec.backup().secondary());
+        return text.withContent();
+    }
+
+    /// Composes the kit of a daemon without persistent state, whose spec is unknown.
+    static String ofPod(RecoveryKit kit, String file) {
+        var text = new KitText(kit, file);
+        text.addIntroduction();
+        text.addPodCommands();
+        text.addStoreCommands(Optional.empty());
+        return text.withContent();
+    }
+
+    private String withContent() {
+        comments.add("Quorate reads the remaining lines. Do not edit them.");
         var lines = new ArrayList<String>();
-        text.comments.forEach(line -> lines.add(("# " + Text.printable(line)).strip()));
+        comments.forEach(line -> lines.add(("# " + Text.printable(line)).strip()));
         lines.addAll(kit.lines());
         return String.join("\n", lines) + "\n";
     }
@@ -51,11 +64,12 @@ final class KitText {
                         + " from");
         comments.add("the manager and the cluster, for example in a password manager.");
         comments.add("");
-    }
 
-    private void addMissingParts() {
         comments.add("A recovery also needs the following, which this file lacks:");
         comments.add("  - " + storeAccess(kit.store()));
+    }
+
+    private void addMissingLogins(ClusterSpec spec) {
         List<SshTarget> servers =
                 spec.accessibleHosts().stream().flatMap(host -> host.ssh().stream()).toList();
         if (!servers.isEmpty()) {
@@ -97,13 +111,36 @@ final class KitText {
         add(
                 "If data was deleted or damaged, go back to an earlier time, on the manager:",
                 withKit(Subcommand.RESTORE_RUN.on(name).with("--to-time", "TIME", "--in-place")));
+    }
+
+    private void addPodCommands() {
+        String name = kit.cluster();
+        comments.add("");
+        add("Test this kit, on any machine:", withKit(Subcommand.DR_DRILL.run()));
+        add(
+                "To restore the Helm chart's StatefulSet, on a machine with a kubeconfig:",
+                Subcommand.CLUSTER_ADOPT
+                        .with("--deployment", "NAMESPACE/DEPLOYMENT")
+                        .then(
+                                withKit(
+                                        Subcommand.RESTORE_RUN
+                                                .on(name)
+                                                .with("--to-time", "TIME", "--in-place"))));
+        add(
+                "If the signing key is lost, recover it to clusters/%s/pki/signer/key.pem in the state directory:"
+                        .formatted(name),
+                withKit(Subcommand.DR_RECOVER_MANAGER.run()));
+    }
+
+    private void addStoreCommands(Optional<StoreAddress> secondary) {
+        String name = kit.cluster();
         Remedy toFile =
                 withKit(
                         Subcommand.RESTORE_RUN
                                 .on(name)
                                 .with("--latest", "--to-file", name + ".db"));
         add("To get the latest data as a snapshot file, on any machine:", toFile);
-        Optional<StoreAddress> secondary = spec.backup().secondary();
+
         if (secondary.isPresent()) {
             add(
                     "If the store is lost, read the secondary store:",

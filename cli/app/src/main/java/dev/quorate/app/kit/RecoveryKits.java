@@ -6,16 +6,20 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.Clusters;
+import dev.quorate.certs.SigningKey;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -115,6 +119,36 @@ public final class RecoveryKits {
                                         + " daemon's key, and add its recipients to that spec"));
             }
         }
+    }
+
+    /// The public facts of a kit that the spec of a daemon without persistent state needs.
+    ///
+    /// @param file the file of the signing key
+    public record PodKit(
+            String file, String fingerprint, String backupRecipient, String escrowRecipient) {}
+
+    /// Writes the kit of a daemon without persistent state, before that daemon takes its first
+    /// backup. Creates the signing key unless its file exists, so that a retry works.
+    ///
+    /// @param store a complete address
+    public PodKit writeForPod(
+            Path file, String name, StoreAddress store, Path keyFile, NoticeListener notices)
+            throws IOException {
+        boolean hasKey = Files.exists(keyFile, LinkOption.NOFOLLOW_LINKS);
+        SigningKey key = hasKey ? SigningKey.loadGiven(keyFile) : SigningKey.create();
+        var update = new KitFile(clusters, file, name, List.of(key.verifyingKey()));
+        update.requireOwn();
+        if (!hasKey) {
+            key.save(keyFile);
+            notices.note("Wrote a signing key to %s. Keep the file secret.".formatted(keyFile));
+        }
+        RecoveryKit kit = update.writeForPod(key.verifyingKey(), store);
+        update.report(notices);
+        return new PodKit(
+                keyFile.toString(),
+                kit.fingerprint(),
+                kit.keys().backupRecipient(),
+                kit.keys().escrowRecipient());
     }
 
     private static List<VerifyingKey> keysOf(StoredClusterState state) throws IOException {
