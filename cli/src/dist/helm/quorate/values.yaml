@@ -1,4 +1,4 @@
-# See docs/guide/helm.md. Every Secret that is named here must be in the release's namespace.
+# See docs/start/helm.md and docs/reference/helm.md. Every Secret that is named here must be in the release's namespace.
 # The chart's directory "examples" has values for Milvus, APISIX and Bitnami's etcd.
 
 # endpoints: any etcd that the pod can reach. The pod passes the "restricted" pod security standard.

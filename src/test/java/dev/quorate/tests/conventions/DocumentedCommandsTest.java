@@ -7,9 +7,12 @@ import dev.quorate.cli.command.Environment;
 import dev.quorate.tests.local.installation.Guide;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import picocli.CommandLine.ParameterException;
 
+import java.io.IOException;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -36,6 +39,26 @@ class DocumentedCommandsTest {
                 .filteredOn(command -> !parses(command))
                 .isEmpty();
         assertThat(parses("quorate backup now --everything")).isFalse();
+    }
+
+    /// `StartPagesIT` runs the page.
+    @Test
+    void readmeProtectsAClusterAsTheStartPageDoes() throws IOException {
+        var page = Guide.read("docs/start/kubeadm.md");
+
+        assertThat(page.script("Adopt the cluster") + "\n" + page.script("Start the daemon"))
+                .startsWith(Guide.read("README.md").script("Protect a cluster"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"servers", "kubeadm", "systemd", "helm"})
+    void startPageReachesProtectionWithinAThousandWordsAndWithoutALink(String name)
+            throws IOException {
+        String page = Guide.read("docs/start/%s.md".formatted(name)).text();
+        String steps = page.substring(0, page.indexOf("The cluster is now protected."));
+
+        assertThat(steps.split("\\s+")).hasSizeLessThanOrEqualTo(1000);
+        assertThat(steps).doesNotContain("](");
     }
 
     private static boolean parses(String command) {

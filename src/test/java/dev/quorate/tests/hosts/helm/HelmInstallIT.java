@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.local.installation.Guide;
+import dev.quorate.tests.local.installation.PageReader;
 import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.hosts.EtcdStatefulSet;
@@ -96,49 +97,101 @@ class HelmInstallIT {
     }
 
     @Test
-    void runsTheCommandsOfTheGuideAndTheReadme() throws Exception {
-        var etcd = kubernetes.etcd("guide", Option.BITNAMI);
-        var namespace = etcd.namespace();
-        var shell = kubernetes.workstation();
-        var chart =
-                "\"$CHART\" --set image.tag=%s,cluster.spec.backup.s3.endpoint=%s"
-                        .formatted(kubernetes.image().split(":")[1], kubernetes.minio().endpoint());
-        var guide =
-                Guide.read("docs/guide/helm.md")
+    void followsTheStartPage() throws Exception {
+        var etcd = kubernetes.etcd("page");
+        String namespace = etcd.namespace();
+        Workstation shell = workstation();
+        var reader = new PageReader(shell::run);
+        String store = "s3://etcd-backups/" + namespace;
+        String endpoint = kubernetes.minio().endpoint().toString();
+        Guide page =
+                Guide.read("docs/start/helm.md")
                         .with("milvus", namespace)
                         .with("my-release-etcd", "etcd")
+                        .with("REGISTRY/quorate}", kubernetes.image().replace(":", ", tag: ") + "}")
+                        .with("./quorate-VERSION-chart.tgz", Workstation.CHART)
+                        .with("s3://etcd-backups", store)
                         .with(
-                                "./quorate-0.1.0-SNAPSHOT-chart.tgz",
-                                chart + ",podSecurityContext=null");
-        Files.writeString(directory.resolve("values.yaml"), guide.yaml());
-        var check = guide.section("Check that backups work").scripts().getFirst();
+                                "--store ",
+                                "--s3-endpoint %s --s3-path-style --store ".formatted(endpoint))
+                        .with("# s3:", "s3:")
+                        .with("https://minio.example.com:9000", endpoint);
+        etcd.etcdctl("put", "/app/greeting", "hello");
+        long revision = etcd.revision();
 
-        shell.succeed(guide.script("Install"));
-        assertThat(shell.succeed(check)).contains("verified against the cluster", "3/3 healthy");
+        reader.follow(page, "Create the keys");
+        String kit = Files.readString(directory.resolve("prod.kit"));
+        Files.writeString(directory.resolve("values.yaml"), page.withRecipientsOf(kit).yaml());
+        reader.follow(page, "Install the chart");
+        assertThat(reader.follow(page, "Check that backups work"))
+                .contains("verified against the cluster", "3/3 healthy", "encrypted");
+        assertThat(reader.follow(page, "Move the kit and test it")).contains("Drill passed");
+
+        Files.writeString(directory.resolve("prod.kit"), kit);
+        etcd.etcdctl("del", "/app/greeting");
+        reader.follow(page, "When something fails");
+        reader.await(
+                "quorate backup log -c prod --deleted /app/ --recovery-kit prod.kit",
+                "/app/greeting");
+        reader.follow(page.with("REVISION", revision), "Keys were deleted");
+        assertThat(etcd.etcdctl("get", "/app/greeting")).contains("hello");
+
+        shell.succeed("helm test prod -n " + namespace);
+        shell.succeed(
+                """
+                helm uninstall prod -n %1$s
+                kubectl wait -n %1$s pod -l app.kubernetes.io/component=daemon --for=delete --timeout=3m
+                kubectl delete -n %1$s secret signing-key store
+                """
+                        .formatted(namespace));
+        reader.follow(page, "Kubernetes is lost");
+        reader.run(page.section("Create the keys").scripts().getLast());
+        reader.follow(page, "Install the chart");
+        reader.follow(page, "When something fails");
+        assertThat(reader.follow(page, "Quorum or all data is lost"))
+                .contains("every member matches");
+        assertThat(etcd.etcdctl("get", "/app/greeting")).contains("hello");
+        reader.await(
+                "kubectl exec -n %s deploy/prod-quorate -- quorate cluster status -c prod"
+                        .formatted(namespace),
+                "HEALTHY");
+        shell.succeed("rm prod.kit key.pem");
+    }
+
+    @Test
+    void restoresBitnamisChartWithAssignedUserIds() throws Exception {
+        var etcd = kubernetes.etcd("bitnami", Option.BITNAMI);
+        var namespace = etcd.namespace();
+        var shell = kubernetes.workstation();
+        var release =
+                new HelmRelease(kubernetes, namespace)
+                        .with(
+                                "{podSecurityContext: null, cluster: {spec: {external:"
+                                        + " {statefulSet: {name: etcd}}}}}");
+
+        release.install();
         assertThat(
                         kubernetes.kubectl(
                                 "-n", namespace, "get", "configmap", "prod-quorate", "-o", "yaml"))
                 .contains("http://etcd-headless.%s.svc:2379".formatted(namespace));
+        assertThat(
+                        shell.run(
+                                        "helm upgrade prod $CHART --reuse-values --set"
+                                            + " cluster.spec.external.statefulSet.name=other -n "
+                                                + namespace)
+                                .expect(1)
+                                .err())
+                .contains("has no StatefulSet \"other\" (found: etcd)");
 
-        shell.succeed("helm uninstall prod -n " + namespace);
         // OpenShift assigns such IDs.
-        var ids =
-                " --set-json"
-                    + " 'podSecurityContext={\"runAsUser\":1000680000,\"runAsGroup\":0,\"fsGroup\":1000680000}'";
-        var readme =
-                Guide.read("README.md")
-                        .with("milvus", namespace)
-                        .with("./quorate-VERSION-chart.tgz", chart + ids + " --wait");
-        var install =
-                readme.scripts().stream()
-                        .filter(script -> script.startsWith("helm"))
-                        .findFirst()
-                        .orElseThrow();
-        assertThat(shell.run(install).expect(1).err())
-                .contains("has no StatefulSet \"my-release-etcd\" (found: etcd)");
-        shell.succeed(install.replace("my-release-etcd", "etcd"));
+        release.with(
+                        "podSecurityContext: {runAsUser: 1000680000, runAsGroup: 0, fsGroup:"
+                                + " 1000680000}")
+                .with("rbac: {restoreStatefulSet: true}")
+                .install();
         etcd.etcdctl("put", "key", "before");
-        assertThat(shell.succeed(check)).contains("verified against the cluster");
+        assertThat(shell.succeed("helm test prod --logs -n " + namespace))
+                .contains("verified against the cluster");
 
         restoresUntilTheServiceResponds(etcd);
         stopsWithTheLogOfCrashingPodsAndResumes(etcd);

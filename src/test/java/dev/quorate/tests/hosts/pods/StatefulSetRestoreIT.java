@@ -416,7 +416,7 @@ class StatefulSetRestoreIT {
                                         "QUORATE_HOME",
                                                 directory.resolve(etcd.namespace()).toString()));
         String command =
-                Guide.read("docs/guide/helm.md")
+                Guide.read("docs/reference/helm.md")
                         .with("milvus", etcd.namespace())
                         .script("Restore from outside the cluster");
         CommandRun registered = shell.run(command).expect(0);

@@ -31,6 +31,16 @@ public record Guide(String text) {
         return new Guide(text.replace(placeholder, value.toString()));
     }
 
+    /// Fills in the public keys of a recovery kit.
+    public Guide withRecipientsOf(String kit) {
+        return with(
+                        "BACKUP_RECIPIENT",
+                        kit.replaceFirst("(?s).*# backup-recipient: (\\w+).*", "$1"))
+                .with(
+                        "ESCROW_RECIPIENT",
+                        kit.replaceFirst("(?s).*# escrow-recipient: (\\w+).*", "$1"));
+    }
+
     /// Returns the text from a heading to the next heading of any level.
     public Guide section(String heading) {
         return new Guide(
@@ -79,8 +89,15 @@ public record Guide(String text) {
     }
 
     public static String onTerminal(String script) {
-        return "printf 'y\\n%.0s' {1..9} | NO_COLOR=1 SHELL=/bin/bash script -qec "
-                + ShellText.quoted("set -ev\n" + script)
+        return onTerminal(script, "y");
+    }
+
+    /// @param answer the line that each prompt gets
+    static String onTerminal(String script, String answer) {
+        return "printf '"
+                + answer
+                + "\\n%.0s' {1..9} | NO_COLOR=1 SHELL=/bin/bash script -qec "
+                + ShellText.quoted("stty -onlcr\nset -ev\n" + script)
                 + " /dev/null";
     }
 }

@@ -1,0 +1,180 @@
+package dev.quorate.tests.hosts.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.local.installation.Guide;
+import dev.quorate.tests.local.installation.PageReader;
+import dev.quorate.tests.support.AdoptedRelease;
+import dev.quorate.tests.support.hosts.KubeadmCluster;
+import dev.quorate.tests.support.hosts.SystemdEtcd;
+import dev.quorate.tests.support.hosts.TestHost;
+import dev.quorate.tests.support.hosts.TestHosts;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Runs the commands of the pages in `docs/start`, from the package to the recovery, and causes the
+/// failures that they describe. `HelmInstallIT` runs those for Helm.
+class StartPagesIT {
+    private static final String STATUS = "quorate cluster status -c prod";
+
+    @TempDir private Path directory;
+
+    @Test
+    void servers() throws Exception {
+        try (var hosts = TestHosts.start(6);
+                var trial = new PageTrial("servers", hosts, directory)) {
+            Guide page = trial.page();
+            TestHost manager = hosts.host(5);
+            TestHost successor = hosts.host(6);
+            PageReader reader = trial.install(manager);
+            PageReader elsewhere = trial.prepare(successor);
+
+            assertThat(reader.follow(page, "Create the cluster")).contains("3/3 members healthy");
+            trial.protect(reader, manager, successor, elsewhere);
+            reader.follow(page, "Connect a client");
+            Guide spec =
+                    page.withRecipientsOf(trial.kit())
+                            .with("# s3:", "s3:")
+                            .with("https://minio.example.com:9000", trial.storeEndpoint());
+            trial.upload(manager, spec.yaml(), "/root/prod.yaml");
+            trial.prepareForProduction(reader);
+
+            trial.upload(manager, trial.kit(), "/root/prod.kit");
+            trial.restoreDeletedKeys(reader);
+            recoverAsInTheReadme(reader, page, hosts);
+
+            hosts.host(1).kill();
+            reader.await(STATUS, "2/3 healthy");
+            String member = memberOn(reader, "h1");
+            assertThat(reader.follow(page.with("MEMBER -c", member + " -c"), "A server has failed"))
+                    .contains(hosts.host(4).address() + ":2379");
+
+            assertThat(reader.run("quorate dr runbook -c prod").replace(" -c prod", "").lines())
+                    .containsAll(page.script("The manager is lost").lines().toList());
+            manager.kill();
+            assertThat(elsewhere.follow(page, "The manager is lost"))
+                    .contains("3/3 healthy", "Daemon installed");
+            assertThat(elsewhere.run(PageTrial.GREETING)).contains("hello");
+        }
+    }
+
+    private static String memberOn(PageReader reader, String host) {
+        return reader.run(STATUS + " || true")
+                .replaceFirst("(?s).*\n(prod-\\d+) +%s .*".formatted(host), "$1");
+    }
+
+    /// The README's disaster, which has the page's command for lost data.
+    private static void recoverAsInTheReadme(PageReader reader, Guide page, TestHosts hosts)
+            throws IOException {
+        List<String> commands =
+                Guide.read("README.md").script("A disaster and its recovery").lines().toList();
+        assertThat(commands).hasSize(3).contains(page.script("Quorum or all data is lost"));
+        reader.run("quorate etcdctl -c prod -- put /orders/1042 paid");
+        reader.await(
+                "quorate backup log -c prod --prefix /orders/ --recovery-kit prod.kit",
+                "/orders/1042");
+
+        hosts.all().subList(0, 3).parallelStream()
+                .forEach(server ->
+                        server.succeed(
+                                "systemctl stop quorate-etcd-prod; rm -r"
+                                        + " /var/lib/etcd/prod/member"));
+
+        reader.await(commands.get(0), "have lost their data");
+        reader.run(commands.get(1));
+        assertThat(reader.run(commands.get(2))).contains("paid");
+    }
+
+    @Test
+    void systemd() throws Exception {
+        try (var etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, AdoptedRelease.VERSION);
+                var trial = new PageTrial("systemd", etcd.hosts(), directory)) {
+            TestHosts hosts = etcd.hosts();
+            Guide page = trial.page();
+            TestHost node = hosts.host(1);
+            PageReader reader = trial.install(node);
+            node.succeed(etcd.etcdctl(node) + " put /app/greeting hello");
+
+            reader.follow(page, "Adopt the cluster");
+            trial.protect(reader, node, node, trial.withoutState(node));
+            reader.follow(page, "Add the other nodes");
+            trial.prepareForProduction(reader);
+
+            trial.upload(node, trial.kit(), "/root/prod.kit");
+            trial.restoreDeletedKeys(reader);
+            etcd.wipe(hosts.host(2));
+            etcd.wipe(hosts.host(3));
+            reader.follow(page, "Quorum or all data is lost");
+            assertThat(reader.run(PageTrial.GREETING)).contains("hello");
+
+            node.succeed("systemctl disable --now quorate; rm -r /var/lib/quorate");
+            etcd.wipe(node);
+            reader.follow(page, "The node with Quorate is lost");
+            reader.follow(page.with("MEMBER -c", "h1 -c"), "A member has failed");
+            reader.await(STATUS, "3/3 healthy");
+        }
+    }
+
+    /// The cluster has one node. The commands for several are those that [#systemd] runs.
+    @Test
+    void kubeadm() throws Exception {
+        for (String heading :
+                List.of(
+                        "Add the other nodes",
+                        "A member has failed",
+                        "Quorum or all data is lost")) {
+            assertThat(Guide.read("docs/start/kubeadm.md").script(heading))
+                    .isEqualTo(Guide.read("docs/start/systemd.md").script(heading));
+        }
+        try (var kubernetes = KubeadmCluster.start(1);
+                var trial = new PageTrial("kubeadm", kubernetes.hosts(), directory)) {
+            TestHosts hosts = kubernetes.hosts();
+            Guide page = trial.page();
+            TestHost node = hosts.host(1);
+            PageReader reader = trial.install(node);
+            kubernetes.kubectl(node, "create", "namespace", "shop");
+            kubernetes.kubectl(node, "create", "secret", "generic", "db", "-n", "shop");
+
+            reader.follow(page, "Adopt the cluster");
+            trial.protect(reader, node, node, trial.withoutState(node));
+            trial.prepareForProduction(reader);
+
+            trial.upload(node, trial.kit(), "/root/prod.kit");
+            kubernetes.kubectl(node, "delete", "namespace", "shop");
+            reader.await("quorate kube deleted -c prod --recovery-kit prod.kit", "namespace shop");
+            reader.follow(page, "A namespace was deleted");
+            kubernetes.kubectl(node, "get", "secret", "db", "-n", "shop");
+            reader.follow(
+                    page.with("REVISION --in", PageTrial.revision(reader) + " --in"),
+                    "Roll back the whole cluster");
+
+            kubernetes.reinstall(node);
+            trial.prepare(node);
+            trial.upload(node, trial.kit(), "/root/prod.kit");
+            reader.follow(page, "The node with Quorate is lost");
+            kubernetes.kubectl(node, "get", "secret", "db", "-n", "shop");
+
+            adoptWithOwnCertificate(trial, reader, node);
+        }
+    }
+
+    private static void adoptWithOwnCertificate(PageTrial trial, PageReader reader, TestHost node)
+            throws IOException {
+        List<String> scripts =
+                Guide.read("docs/reference/adopted-clusters.md")
+                        .with("192.0.2.11", node.address())
+                        .with("s3://etcd-backups", "s3://etcd-backups/outside" + trial.s3Options())
+                        .section("A client certificate for kubeadm")
+                        .scripts();
+        Guide.type(node, scripts.get(0)).expect(0);
+        node.succeed(
+                "systemctl stop quorate; rm -r /var/lib/quorate; cp /root/quorate.{crt,key}"
+                        + " /etc/kubernetes/pki/etcd/ca.crt /etc/quorate");
+        reader.run(scripts.get(1));
+    }
+}

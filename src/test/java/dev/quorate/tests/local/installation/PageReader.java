@@ -1,0 +1,75 @@
+package dev.quorate.tests.local.installation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.hosts.TestHost;
+
+import org.awaitility.Awaitility;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/// Types the commands of a [Guide] about the cluster `prod` on a terminal, and confirms each
+/// prompt. The test's log gets the transcript, from which the pages take their output.
+public final class PageReader {
+    private static final Pattern ASKS_FOR_THE_NAME = Pattern.compile("--in-place|recover-quorum");
+
+    private final Function<String, CommandRun> shell;
+    private String exports = "";
+
+    public PageReader(Function<String, CommandRun> shell) {
+        this.shell = shell;
+    }
+
+    /// Returns a reader in root's home directory.
+    public static PageReader on(TestHost host) {
+        return new PageReader(command -> host.run("cd; " + command));
+    }
+
+    /// Runs the commands of a section, and returns their output.
+    public String follow(Guide page, String heading) {
+        List<String> scripts = page.section(heading).scripts();
+        assertThat(scripts).as(heading).isNotEmpty();
+        var output = new StringBuilder();
+        scripts.forEach(script -> output.append(run(script)));
+        return output.toString();
+    }
+
+    /// Runs the commands of a script, which must succeed, and returns their output. Exported
+    /// variables last.
+    public String run(String script) {
+        var output = new StringBuilder();
+        // A command reads all answers that are typed ahead, so each gets its own terminal.
+        for (String command : script.contains("<<") ? List.of(script) : script.lines().toList()) {
+            if (command.startsWith("export ")) {
+                exports += command + "\n";
+                continue;
+            }
+            CommandRun run = type(command);
+            // The disks of test hosts can be slow, which is a warning.
+            boolean warned = command.startsWith("quorate doctor") && run.exitCode() == 3;
+            output.append(run.expect(warned ? 3 : 0).out());
+        }
+        return output.toString();
+    }
+
+    /// Repeats a command until its output has a text, whatever its exit code.
+    public void await(String command, String text) {
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(4))
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofSeconds(3))
+                .untilAsserted(() -> assertThat(type(command).out()).contains(text));
+    }
+
+    private CommandRun type(String command) {
+        String answer = ASKS_FOR_THE_NAME.matcher(command).find() ? "prod" : "y";
+        CommandRun run = shell.apply(exports + Guide.onTerminal(command, answer));
+        System.out.println(run.out());
+        return run;
+    }
+}
