@@ -31,7 +31,7 @@ public record FirstBackupView(
         backup.suspicions().forEach(reason -> terminal.warning("the backup is suspect: " + reason));
         terminal.next(backup.source().acceptKeyCount());
         terminal.data("Signing key: " + first.signer());
-        if (kit.isGiven()) {
+        if (first.hasKit()) {
             return;
         }
 

@@ -45,6 +45,7 @@ public final class FirstBackup {
             List<String> earlierSigners,
             RecoveryCommand restoreCommand,
             RecoveryCommand recoveryCommand,
+            @JsonIgnore boolean hasKit,
             @JsonIgnore boolean daemonRunning) {}
 
     /// Takes the backup.
@@ -67,6 +68,7 @@ public final class FirstBackup {
                     key.predecessors().stream().map(VerifyingKey::fingerprint).toList(),
                     RecoveryCommand.restore(cluster),
                     RecoveryCommand.of(cluster),
+                    cluster.state().hasRecoveryKit(),
                     cluster.daemon().isPresent());
         } catch (OperatorException failed) {
             throw failed.withUnchanged(done + ", but the first backup failed.")
