@@ -122,7 +122,8 @@ class CommandDocumentationTest {
     @MethodSource("pages")
     void synopsisShowsWhetherTheClusterIsRequired(HelpPage page, @TempDir Path directory) {
         // These work without an existing cluster.
-        boolean needsNoCluster = page.command().name().matches("create|adopt|doctor|install");
+        boolean needsNoCluster =
+                page.command().name().matches("create|adopt|doctor|install|signing-key");
         if (needsNoCluster || page.command().findOption("-c") == null) {
             return;
         }

@@ -44,6 +44,22 @@ import java.util.stream.Stream;
 class RecoveryRefusalsTest {
     private static final String OVERRIDE = " --override unreachable-hosts --reason checked";
 
+    @Test
+    void etcdctlChangesNoMemberIfThatLosesQuorum() throws IOException {
+        Story.play(story -> {
+            String id = story.run("member list -o json").json().findValuesAsString("id").getLast();
+            story.deployment.site.powerOff(1);
+            story.deployment.pass(10);
+
+            for (String change :
+                    List.of("remove " + id, "add new --peer-urls=https://127.0.0.1:1")) {
+                List<String> command = List.of(("etcdctl -c prod -- member " + change).split(" "));
+                assertThat(story.deployment.manager.execute(command).expect(6).err())
+                        .contains("would be without quorum");
+            }
+        });
+    }
+
     private interface Check {
         boolean holds() throws IOException;
     }

@@ -54,6 +54,21 @@ class RecoverySourceScenariosTest {
     }
 
     @Test
+    void refusalQuotesTheSilentMemberAndKeepsTheGivenReason() throws IOException {
+        Story.play(story -> {
+            story.deployment.site.powerOff(1);
+            List.of(2, 3).forEach(story.deployment.site::cutFromManager);
+
+            assertThat(story.run(RECOVER + " --override unreachable-hosts --reason dead").err())
+                    .contains(
+                            "etcd is running on h2, h3",
+                            "--reason dead",
+                            "--override silent-members")
+                    .doesNotContain("127.0.0.1:2401", "REASON");
+        });
+    }
+
+    @Test
     void restoreAndUndoDoNotStopMembersBehindABlockedClientPort() throws IOException {
         Story.play(story -> {
             story.run(story.backUp()).expect(0);

@@ -1,5 +1,6 @@
 package dev.quorate.cli.admin;
 
+import dev.quorate.app.cluster.EtcdctlGuard;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.YesOption;
@@ -21,7 +22,8 @@ import java.util.Locale;
         description = {
             "Run etcdctl with a cluster's endpoints and certificates",
             "Uses the etcdctl of the cluster's etcd version, and exits with etcdctl's exit code."
-                    + " Flags such as --endpoints replace Quorate's values."
+                    + " Flags such as --endpoints replace Quorate's values. A change of the members"
+                    + " that would lose quorum is refused."
         },
         footer = {
             "  quorate etcdctl -c prod -- endpoint status -w table",
@@ -43,6 +45,7 @@ public final class EtcdctlCommand extends BaseCommand {
         var command = new ArrayList<String>();
         ProcessBuilder etcdctl;
         try (var cluster = clusters().open(option.name)) {
+            EtcdctlGuard.requireQuorumAfter(cluster, arguments);
             var binaries = services().clusterChanges().binaries(cluster, terminal);
             command.add(binaries.verified(EtcdBinary.ETCDCTL).toString());
             command.addAll(arguments);

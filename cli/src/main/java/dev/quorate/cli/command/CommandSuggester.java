@@ -77,7 +77,13 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
         }
         String name = option.longestName();
         List<String> words = wordsWithout(REPLACED.contains(name) ? Set.of(name) : Set.of());
-        return Stream.concat(words.stream(), added.stream()).toList();
+        // One reason covers all overrides.
+        int reason = added.indexOf("--reason");
+        boolean hasReason =
+                reason >= 0 && commandLine.getParseResult().hasMatchedOption("--reason");
+        return Stream.concat(
+                        words.stream(), added.stream().limit(hasReason ? reason : added.size()))
+                .toList();
     }
 
     @Override

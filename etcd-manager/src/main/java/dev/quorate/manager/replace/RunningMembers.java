@@ -1,11 +1,15 @@
 package dev.quorate.manager.replace;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.Problem;
 import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.EndpointView;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The members whose etcd process is running, according to their hosts.
 ///
@@ -17,8 +21,8 @@ public record RunningMembers(int voters, List<Member> running) {
 
     /// Refuses if the running members could have a quorum that this machine cannot see.
     ///
-    /// @param problem why the first endpoint did not respond, after a colon; may be empty
-    public void requireNoHiddenQuorum(String cluster, String problem) {
+    /// @param view says why a member did not respond
+    public void requireNoHiddenQuorum(String cluster, ClusterView view) {
         List<Member> silent = running.stream().filter(member -> !member.responds()).toList();
         if (2 * running.size() <= voters || silent.isEmpty()) {
             return;
@@ -26,8 +30,27 @@ public record RunningMembers(int voters, List<Member> running) {
         String hosts = String.join(", ", silent.stream().map(Member::host).toList());
         throw ErrorCode.QUORUM_UNCONFIRMED.error(
                 "cannot tell whether cluster \"%s\" has quorum: etcd is running on %s, but does not respond to this machine%s"
-                        .formatted(cluster, hosts, problem),
+                        .formatted(cluster, hosts, problemOf(silent.getFirst(), view)),
                 diagnosis(cluster, silent.getFirst()));
+    }
+
+    /// Returns why a member did not respond, after a colon, or an empty string.
+    private static String problemOf(Member silent, ClusterView view) {
+        Stream<String> ofHost =
+                view.hosts().stream()
+                        .filter(at -> at.name().equals(silent.host()))
+                        .flatMap(at -> at.probeError().stream())
+                        .map(Problem::text);
+        Stream<String> ofEndpoint =
+                view.endpoints().stream()
+                        .filter(at ->
+                                at.answered().isEmpty()
+                                        && at.url().toString().equals(silent.clientUrl()))
+                        .map(EndpointView::problem);
+        return Stream.concat(ofHost, ofEndpoint)
+                .findFirst()
+                .map(problem -> ": " + problem)
+                .orElse("");
     }
 
     /// Returns the steps that tell a hung member from an unreachable one. The request needs no
@@ -40,13 +63,13 @@ public record RunningMembers(int voters, List<Member> running) {
         return askLocally
                 .then(
                         Remedy.check(
-                                "unless that times out, etcd works and may be serving clients;"
-                                        + " repair the path from this machine, and run:"))
+                                "unless that times out or is refused, etcd works and may be serving"
+                                        + " clients; repair the path from this machine, and run:"))
                 .then(Subcommand.CLUSTER_STATUS.on(cluster))
                 .then(
                         Remedy.check(
-                                "if it times out, etcd hangs; to stop the members and continue,"
-                                        + " run:"))
+                                "otherwise, etcd hangs or keeps exiting; to stop the members and"
+                                        + " continue, run:"))
                 .then(Remedy.repeat().overriding(SafetyCheck.SILENT_MEMBERS));
     }
 }

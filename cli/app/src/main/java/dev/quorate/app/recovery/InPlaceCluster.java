@@ -190,7 +190,7 @@ record InPlaceCluster(
     private void requireNoSilentMajority(ClusterView view)
             throws IOException, InterruptedException {
         if (!options.overrides().contains(SafetyCheck.SILENT_MEMBERS)) {
-            driver.running(view).requireNoHiddenQuorum(handle.name(), view.endpointProblem());
+            driver.running(view).requireNoHiddenQuorum(handle.name(), view);
         }
     }
 

@@ -574,10 +574,12 @@ public final class ClusterCollector implements ReconcileListener {
         return lastProbe().map(ClusterSample.Probe::view);
     }
 
+    /// A probe that is late on a starved machine says nothing about the store.
     private synchronized Optional<StoreProbeResult> store() {
-        return sinceStoreProbe.reached(STORE_PROBE_MAX_AGE)
-                ? Optional.of(StoreProbeResult.unreachable("the probe timed out"))
-                : store;
+        if (sinceStoreProbe.reached(STORE_PROBE_MAX_AGE) && !processor.starved()) {
+            store = Optional.of(StoreProbeResult.unreachable("the probe timed out"));
+        }
+        return store;
     }
 
     private interface Reading<T> {

@@ -183,6 +183,16 @@ class ClusterCollectorTest {
     }
 
     @Test
+    void starvationNeitherBeginsNorEndsAnOutageOfTheStore() {
+        starved = true;
+        assertThat(after(50)).doesNotContain(Reason.STORE_UNREACHABLE);
+        starved = false;
+        assertThat(after(1)).contains(Reason.STORE_UNREACHABLE);
+        starved = true;
+        assertThat(after(1)).contains(Reason.STORE_UNREACHABLE);
+    }
+
+    @Test
     void starvationEndsNoOutage() {
         starved = true;
         collector.observed(cluster.spec(), cluster.timedOutView(), Duration.ZERO);
