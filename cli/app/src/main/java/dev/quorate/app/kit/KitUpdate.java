@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/// What a command does to the recovery kit that it was given. It comes from [RecoveryKits].
+/// Writes or updates the recovery kit that a command was given. It comes from [RecoveryKits].
 public interface KitUpdate {
     /// The update of a command without a kit. It changes nothing.
     KitUpdate NONE = new KitUpdate() {};
