@@ -2,7 +2,6 @@ package dev.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.json.JsonFormat;
 
 import org.assertj.core.api.InstanceOfAssertFactories;
@@ -155,7 +154,10 @@ class UsageErrorTest {
                 .contains(
                         "cluster \"nope\" not found",
                         "Nothing was changed.",
-                        ClusterRegistry.RECOVER_MANAGER.text());
+                        "quorate dr recover-manager --recovery-kit FILE  # if the manager's state"
+                                + " was lost",
+                        "quorate dr recover-manager --store URL --identity FILE --trust"
+                                + " FINGERPRINT");
     }
 
     @ParameterizedTest
