@@ -11,6 +11,7 @@ import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.RestoredData;
@@ -26,6 +27,7 @@ import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.install.EtcdutlRestore;
+import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.verify.RestoreVerifier;
@@ -52,8 +54,7 @@ public record Restorer(
         static final Tools OFFICIAL =
                 new Tools(
                         (binaries, file) ->
-                                EtcdutlRestore.forSnapshot(
-                                        binaries, file, /* justVerified= */ true),
+                                EtcdutlRestore.forSnapshot(binaries, file, Input.DISPOSABLE),
                         RestoreVerifier::new);
     }
 
@@ -112,7 +113,8 @@ public record Restorer(
                 RestoreCheckpoint.of(plan, origin(plan)).revisionOnly().write(cluster.state());
             }
             try {
-                var rebuilt = rebuilding.writeTo(file, scratch, scratch, transfer);
+                // No process reads the file later: a resumed restore builds it again.
+                var rebuilt = rebuilding.writeTo(file, Trailer.OMITTED, scratch, scratch, transfer);
                 lock.check();
                 writeCheckpoint(cluster, rebuilt.snapshot());
                 var record = cluster.record();

@@ -1,5 +1,6 @@
 package dev.quorate.restore;
 
+import dev.quorate.BackgroundTask;
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
@@ -10,6 +11,7 @@ import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.apply.RestoredData;
 import dev.quorate.manager.control.Cluster;
@@ -22,8 +24,11 @@ import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.restore.install.RestoreTool;
+import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.restore.verify.RestoreVerification;
 import dev.quorate.restore.verify.RestoreVerifier;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -50,6 +55,9 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     private Optional<RebuildResult> rebuilt = Optional.empty();
     private Optional<RestoreVerification> verification = Optional.empty();
 
+    /// Hashes the file from [#build] until [#appendChecksum].
+    private @Nullable BackgroundTask<SnapshotReport> checksum;
+
     /// Opens the snapshot that was kept for the record's incarnation. It may not exist.
     public ScratchSnapshot(Cluster cluster, EtcdBinaries binaries, RestoreTool tool)
             throws IOException {
@@ -59,7 +67,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         this.file = cluster.state().snapshot(cluster.record().incarnation());
     }
 
-    /// Builds and verifies a new snapshot.
+    /// Builds and verifies a new snapshot, and begins to compute its checksum.
     ///
     /// @param members the members that receive it
     /// @return the part of the time that the download took
@@ -73,8 +81,11 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
         file = scratch.newFile();
         kept = false;
         requireSpace(source.plan(), spec, members, scratch.directory());
-        SnapshotRebuilder.Result result = source.writeTo(file, scratch, scratch, transfer);
-        rebuilt = Optional.of(result.snapshot().rebuilt());
+        SnapshotRebuilder.Result result =
+                source.writeTo(file, Trailer.OMITTED, scratch, scratch, transfer);
+        RebuildResult built = result.snapshot().rebuilt();
+        rebuilt = Optional.of(built);
+        checksum = new BackgroundTask<>("snapshot-checksum", built::hash);
         return result.fetch();
     }
 
@@ -101,7 +112,8 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     }
 
     private RestoredData tool() {
-        return tool.forSnapshot(binaries, file, rebuilt.isPresent());
+        return tool.forSnapshot(
+                binaries, file, rebuilt.isPresent() ? Input.REBUILT : Input.UNCHECKED);
     }
 
     @Override
@@ -137,7 +149,18 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     }
 
     @Override
+    public void appendChecksum() throws IOException, InterruptedException {
+        if (checksum != null) {
+            rebuilt = Optional.of(rebuilt.orElseThrow().withTrailer(checksum.get()));
+            checksum = null;
+        }
+    }
+
+    @Override
     public void keep(Incarnation incarnation) throws IOException {
+        if (checksum != null) {
+            throw new IllegalStateException("a resumed restore could not check the snapshot");
+        }
         DurableFiles.rename(file, cluster.state().snapshot(incarnation));
         file = cluster.state().snapshot(incarnation);
         kept = true;
@@ -216,6 +239,9 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     /// Deletes a snapshot that was built and not kept.
     @Override
     public void close() throws IOException {
+        if (checksum != null) {
+            checksum.close();
+        }
         if (!kept) {
             Files.deleteIfExists(file);
         }

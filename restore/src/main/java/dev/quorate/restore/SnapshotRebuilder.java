@@ -2,6 +2,7 @@ package dev.quorate.restore;
 
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
@@ -45,6 +46,7 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
     /// @param output the directory of the target
     public Result writeTo(
             Path target,
+            Trailer trailer,
             ScratchDirectory inputs,
             ScratchDirectory output,
             TransferListener listener)
@@ -56,7 +58,7 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
         try (var fetched = StagedInputs.fetch(source, chain, inputs, listener)) {
             var there = clock.instant();
             listener.started("rebuilding revision " + chain.revision(), 0);
-            var store = RebuiltSnapshot.write(fetched, plan.options(), target);
+            var store = RebuiltSnapshot.write(fetched, plan.options(), target, trailer);
             return new Result(
                     store,
                     Duration.between(began, there),

@@ -24,7 +24,9 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
             String sha256,
             String snapshotSha256,
             int snapshotCrc32c,
-            Optional<Corruption> finding) {}
+            Optional<Corruption> finding) {
+        static final Result SKIPPED = new Result("", "", 0, Optional.empty());
+    }
 
     /// Small enough to stay in the CPU cache, because each chunk is read twice.
     private static final int CHUNK_BYTES = 64 * 1024;

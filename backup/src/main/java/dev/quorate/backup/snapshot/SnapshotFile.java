@@ -27,6 +27,7 @@ import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 
 /// Reads an etcd snapshot without running etcd. The file is the output of `etcdctl snapshot save`
@@ -88,7 +89,28 @@ public final class SnapshotFile implements AutoCloseable {
 
     /// Verifies the whole file and computes its statistics and hashes.
     public SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
-        var verification = new SnapshotVerifier(bytes, container, contents, seed).verify(rule);
+        return verify(rule, new DatabaseDigest(bytes, container));
+    }
+
+    /// Like [#verify], without hashing the file. The report has no checksums.
+    public SnapshotVerdict verifyStructure() throws IOException, InterruptedException {
+        return verify(TrailerRule.OPTIONAL, () -> DatabaseDigest.Result.SKIPPED);
+    }
+
+    /// Hashes a file without a trailer, and adds the checksums to the report of [#verifyStructure].
+    public SnapshotReport withChecksums(SnapshotReport report)
+            throws SnapshotException, InterruptedException {
+        try {
+            return report.withChecksums(new DatabaseDigest(bytes, container).call());
+        } catch (InternalError e) {
+            throw FileBytes.truncated(e);
+        }
+    }
+
+    private SnapshotVerdict verify(TrailerRule rule, Callable<DatabaseDigest.Result> checksums)
+            throws IOException, InterruptedException {
+        var verification =
+                new SnapshotVerifier(bytes, container, contents, seed).verify(rule, checksums);
         if (!unchanged()) {
             return new SnapshotVerdict.Corrupt(
                     List.of(

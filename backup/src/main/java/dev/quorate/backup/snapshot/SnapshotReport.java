@@ -9,7 +9,8 @@ import java.util.List;
 ///
 /// @param fileBytes including the trailer
 /// @param databaseBytes excluding the trailer
-/// @param sha256 of the database, in hexadecimal; equal to the trailer if there is one
+/// @param sha256 of the database, in hexadecimal; equal to the trailer if there is one. Like the
+///   next two, it is unset after [SnapshotFile#verifyStructure].
 /// @param snapshotSha256 of the database and its trailer; equal to the file's digest if it has a
 ///   trailer
 /// @param snapshotCrc32c of the same bytes, as a cheap check that a disk returns them unchanged
@@ -42,8 +43,32 @@ public record SnapshotReport(
         SnapshotState state,
         List<Corruption> warnings) {
 
+    SnapshotReport withChecksums(DatabaseDigest.Result digest) {
+        return new SnapshotReport(
+                fileBytes,
+                databaseBytes,
+                pageBytes,
+                trailerPresent,
+                digest.sha256(),
+                digest.snapshotSha256(),
+                digest.snapshotCrc32c(),
+                revision,
+                compactRevision,
+                entries,
+                totalEntries,
+                keys,
+                hashKv,
+                statusHash,
+                keyspaceDigest,
+                state,
+                warnings);
+    }
+
     /// Returns the report for the same file with its trailer appended.
     public SnapshotReport withTrailer() {
+        if (sha256.isEmpty()) {
+            throw new IllegalStateException("the file was not hashed");
+        }
         return new SnapshotReport(
                 databaseBytes + PageLayout.TRAILER_BYTES,
                 databaseBytes,

@@ -18,6 +18,7 @@ import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 
 /// Verifies a whole file: the trailer, both meta pages, all reachable pages, the freelist, and
 /// every entry and record. This is stricter than `bbolt check` (`tx_check.go`) and `snapshot
@@ -39,9 +40,9 @@ final class SnapshotVerifier {
         this.seed = seed;
     }
 
-    SnapshotVerdict verify(TrailerRule rule) throws IOException, InterruptedException {
-        try (var task =
-                new BackgroundTask<>("snapshot-digest", new DatabaseDigest(bytes, container))) {
+    SnapshotVerdict verify(TrailerRule rule, Callable<DatabaseDigest.Result> checksums)
+            throws IOException, InterruptedException {
+        try (var task = new BackgroundTask<>("snapshot-digest", checksums)) {
             var findings = new ArrayList<>(container.findings());
             var pass = attempt(this::readAll, findings);
             var digest = attempt(task::get, findings);

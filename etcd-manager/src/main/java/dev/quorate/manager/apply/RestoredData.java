@@ -36,7 +36,8 @@ public interface RestoredData {
     /// @param uploaded whether the files are only read and deleted, so that members may share them
     record Target(String member, Path near, boolean uploaded) {}
 
-    /// Like [#prepare], for several members. Returns their directories in the same order.
+    /// Like [#prepare], for several members. Returns their directories in the same order. Their
+    /// databases are identical.
     default List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
         var directories = new ArrayList<Path>();

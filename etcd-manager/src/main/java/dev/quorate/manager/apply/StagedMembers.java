@@ -11,6 +11,7 @@ import dev.quorate.manager.spec.ManagedSpec;
 
 import java.io.IOException;
 import java.lang.annotation.Target;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,13 +20,14 @@ import java.util.Map;
 
 /// Prepares the data of all members of a managed cluster together, and uploads it to all servers at
 /// once. Each step of the planner then only renames a directory. A step that is repeated prepares
-/// its data again.
+/// its data again, unless the data is still there.
 public final class StagedMembers implements RestoredData {
     private final RestoredData tool;
     private final ManagedSpec spec;
     private final Host hosts;
     private final FanOut fanOut;
     private final Map<String, Path> prepared = new HashMap<>();
+    private final Map<String, Path> handedOut = new HashMap<>();
     private List<Placement> deferred = List.of();
 
     /// @param hosts must be fenced with the operation lock
@@ -49,6 +51,7 @@ public final class StagedMembers implements RestoredData {
         if (members.isEmpty()) {
             return;
         }
+        handedOut.clear();
         var targets = new ArrayList<Target>();
         for (Placement member : members) {
             HostSpec host = host(member);
@@ -108,7 +111,18 @@ public final class StagedMembers implements RestoredData {
         deferred = List.of();
         stage(members, formed);
         Path directory = prepared.remove(member);
-        return directory != null ? directory : tool.prepare(member, formed, near);
+        if (directory != null) {
+            handedOut.put(member, directory);
+            return directory;
+        }
+
+        // The tool may have moved its snapshot into these directories.
+        Path earlier = handedOut.get(member);
+        if (earlier != null && Files.exists(earlier.resolve("member"))) {
+            return earlier;
+        }
+        handedOut.remove(member);
+        return tool.prepare(member, formed, near);
     }
 
     @Override

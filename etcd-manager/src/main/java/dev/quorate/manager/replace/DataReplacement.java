@@ -206,6 +206,7 @@ public record DataReplacement(
     private void stage(Intent.Restore request) throws IOException, InterruptedException {
         try {
             driver.apply(Phase.STAGE, request, source, lock);
+            source.appendChecksum();
         } catch (OperatorException | IOException failed) {
             discardAfter(failed, request);
             throw failed;

@@ -15,6 +15,10 @@ public interface ReplacementSnapshot extends RestoredData {
     /// Returns the disk space that one member needs, in bytes.
     long memberBytes() throws IOException;
 
+    /// Waits for the checksum, which is computed while the data is staged, and writes it durably.
+    /// Another process checks the file with it, so this must precede [#keep].
+    void appendChecksum() throws IOException, InterruptedException;
+
     /// Keeps the snapshot until [#delete], so that another process can resume the replacement. See
     /// [dev.quorate.manager.state.ClusterState#hasSnapshot].
     void keep(Incarnation incarnation) throws IOException;

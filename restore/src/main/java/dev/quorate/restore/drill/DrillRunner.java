@@ -9,6 +9,7 @@ import dev.quorate.backup.catalog.DrillRecord;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.manager.apply.OperationListener;
 import dev.quorate.manager.apply.StagedMembers;
 import dev.quorate.manager.control.Cluster;
@@ -31,6 +32,7 @@ import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.EtcdutlRestore;
+import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
@@ -165,7 +167,7 @@ public final class DrillRunner {
                 var fetched = settings.clock().instant();
                 fetch = Duration.between(from, fetched);
                 listeners.transfer().started("rebuilding revision " + chain.revision(), 0);
-                var store = RebuiltSnapshot.write(inputs, plan.options(), file);
+                var store = RebuiltSnapshot.write(inputs, plan.options(), file, Trailer.OMITTED);
                 rebuild = Duration.between(fetched, settings.clock().instant());
                 rebuilt = true;
                 serve(store, inputs);
@@ -194,7 +196,7 @@ public final class DrillRunner {
                                 settings.binaries(),
                                 store.rebuilt().file(),
                                 /* unprivileged= */ true,
-                                /* justVerified= */ true);
+                                Input.DISPOSABLE);
                 StagedMembers staged =
                         cluster.context().staging(tool, cluster.spec(), lock).atFirstStep(members);
                 var placed = settings.clock().instant();

@@ -20,12 +20,14 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.Incarnation;
+import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.restore.rescue.read.WalFile;
 
 import java.io.IOException;
 import java.lang.annotation.Target;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,12 +45,12 @@ import java.util.stream.Collectors;
 /// The tool starts every log in Raft term 1. If the data replaces that of an existing cluster, one
 /// record is appended that raises the term; see [Incarnation#term] and ADR 3.
 ///
-/// @param snapshot a snapshot with etcd's checksum trailer, which the tool verifies
+/// The tool copies the whole snapshot to change a few records. For a rebuilt file, it therefore
+/// restores a stub, whose [MembershipRecords] are then written into the real database.
+///
 /// @param unprivileged whether to run the tool with a [ScratchAccount], if possible
-/// @param justVerified whether this process has written and read back the snapshot, and compares
-///   the members with it afterward. The tool then does not hash it again.
 public record EtcdutlRestore(
-        EtcdBinaries binaries, Path snapshot, boolean unprivileged, boolean justVerified)
+        EtcdBinaries binaries, Path snapshot, boolean unprivileged, Input input)
         implements RestoredData {
     /// etcd preallocates 64 MB for each WAL segment and keeps the next one ready
     /// (`server/storage/wal/wal.go`, SegmentSizeBytes; `file_pipeline.go`).
@@ -66,14 +68,13 @@ public record EtcdutlRestore(
 
     /// Runs only copied binaries unprivileged.
     public EtcdutlRestore(EtcdBinaries binaries, Path snapshot) {
-        this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED, false);
+        this(binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED, Input.UNCHECKED);
     }
 
     /// Implements [RestoreTool].
-    public static EtcdutlRestore forSnapshot(
-            EtcdBinaries binaries, Path snapshot, boolean justVerified) {
+    public static EtcdutlRestore forSnapshot(EtcdBinaries binaries, Path snapshot, Input input) {
         return new EtcdutlRestore(
-                binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED, justVerified);
+                binaries, snapshot, binaries.origin() == ReleaseOrigin.COPIED, input);
     }
 
     /// Makes the database once. The tool writes the whole member list into it, and the member's own
@@ -82,62 +83,125 @@ public record EtcdutlRestore(
     @Override
     public List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
-        var directories = new Path[targets.size()];
+        Target first = targets.getFirst();
+        // An upload that fails is repeated, which needs the snapshot again.
+        boolean move = input == Input.DISPOSABLE && targets.stream().noneMatch(Target::uploaded);
         FanOut.onAll(
                 targets,
                 target -> {
-                    int index = targets.indexOf(target);
-                    directories[index] =
-                            index == 0
-                                    ? prepare(target.member(), formed, target.near())
-                                    : prepareLog(target, formed);
+                    if (target.equals(first)) {
+                        prepareWithDatabase(first, formed, move);
+                    } else {
+                        prepareLog(target, formed);
+                    }
                 });
+
         // In turn, so that the check of the free space sees the earlier copies.
         for (Target target : targets.stream().skip(1).toList()) {
-            Target first = targets.getFirst();
-            boolean shared =
-                    first.uploaded() && target.uploaded() && first.near().equals(target.near());
-            replaceDatabase(
-                    directories[0].resolve(DATABASE),
-                    directories[targets.indexOf(target)].resolve(DATABASE),
-                    shared);
+            copyDatabase(first, target);
         }
-        return List.of(directories);
-    }
-
-    private Path prepareLog(Target target, NewCluster formed)
-            throws IOException, InterruptedException {
-        Path empty = ScratchDirectory.at(snapshot.resolveSibling("")).newFile();
-        try {
-            DatabaseWriter.writeEmpty(empty);
-            return new EtcdutlRestore(binaries, empty, unprivileged, /* justVerified= */ true)
-                    .prepare(target.member(), formed, target.near());
-        } finally {
-            Files.deleteIfExists(empty);
-        }
-    }
-
-    private static void replaceDatabase(Path database, Path empty, boolean shared)
-            throws IOException {
-        Files.delete(empty);
-        if (shared) {
-            try {
-                Files.createLink(empty, database);
-                return;
-            } catch (FileSystemException _) {
-                // Some network file systems have no hard links.
-            }
-        }
-        DiskReserve.copy(database, empty);
-        try (FileChannel copy = DurableFiles.append(empty)) {
-            copy.force(true);
-        }
-        DurableFiles.syncParent(empty);
+        return targets.stream().map(EtcdutlRestore::data).toList();
     }
 
     @Override
     public Path prepare(String member, NewCluster formed, Path near)
             throws IOException, InterruptedException {
+        var target = new Target(member, near, /* uploaded= */ false);
+        if (input == Input.DISPOSABLE && !Files.exists(snapshot)) {
+            throw ErrorCode.STEP_FAILED.error(
+                    "cannot prepare the data of %s again: the rebuilt file was moved into a data directory"
+                            .formatted(member),
+                    Remedy.repeat());
+        }
+        prepareWithDatabase(target, formed, /* move= */ false);
+        return data(target);
+    }
+
+    private void prepareWithDatabase(Target target, NewCluster formed, boolean move)
+            throws IOException, InterruptedException {
+        if (input == Input.UNCHECKED) {
+            runTool(target, formed);
+            return;
+        }
+
+        Path stub = ScratchDirectory.at(snapshot.resolveSibling("")).newFile();
+        try {
+            DatabaseWriter.writeEmpty(stub);
+            MembershipRecords.copyMembers(snapshot, stub);
+            withSnapshot(stub).runTool(target, formed);
+        } finally {
+            Files.deleteIfExists(stub);
+        }
+
+        Path database = database(target);
+        Optional<MembershipRecords> membership = MembershipRecords.read(database);
+        if (membership.isEmpty()) {
+            runTool(target, formed);
+            return;
+        }
+
+        Files.delete(database);
+        if (!move || !moveSnapshot(database)) {
+            DiskReserve.copy(snapshot, database);
+        }
+        membership.get().writeTo(database);
+        sync(target);
+    }
+
+    /// Returns false if the database is on another file system.
+    private boolean moveSnapshot(Path database) throws IOException {
+        try {
+            DurableFiles.rename(snapshot, database);
+            return true;
+        } catch (AtomicMoveNotSupportedException _) {
+            return false;
+        }
+    }
+
+    private void prepareLog(Target target, NewCluster formed)
+            throws IOException, InterruptedException {
+        Path empty = ScratchDirectory.at(snapshot.resolveSibling("")).newFile();
+        try {
+            DatabaseWriter.writeEmpty(empty);
+            withSnapshot(empty).runTool(target, formed);
+        } finally {
+            Files.deleteIfExists(empty);
+        }
+    }
+
+    private EtcdutlRestore withSnapshot(Path written) {
+        return new EtcdutlRestore(binaries, written, unprivileged, Input.REBUILT);
+    }
+
+    private static void copyDatabase(Target from, Target to) throws IOException {
+        Files.delete(database(to));
+        if (from.uploaded() && to.uploaded() && from.near().equals(to.near())) {
+            try {
+                Files.createLink(database(to), database(from));
+                return;
+            } catch (FileSystemException _) {
+                // Some network file systems have no hard links.
+            }
+        }
+
+        DiskReserve.copy(database(from), database(to));
+        sync(to);
+    }
+
+    /// Makes a database durable. Its host does that for an uploaded one.
+    private static void sync(Target target) throws IOException {
+        if (!target.uploaded()) {
+            try (FileChannel file = DurableFiles.append(database(target))) {
+                file.force(true);
+            }
+            DurableFiles.syncParent(database(target));
+        }
+    }
+
+    private void runTool(Target target, NewCluster formed)
+            throws IOException, InterruptedException {
+        String member = target.member();
+        Path near = target.near();
         Files.createDirectories(near);
         delete(member, near);
         DiskReserve.require(near, snapshot.toFile().length() + WAL_BYTES);
@@ -145,10 +209,8 @@ public record EtcdutlRestore(
         var output = output(member, near);
         var account =
                 unprivileged ? ScratchAccount.of(binaries, near) : Optional.<ScratchAccount>empty();
-        // Before 3.5, the tool refuses a data directory that exists, so the account gets its
-        // parent.
-        var parent = directory.resolve("output");
-        var data = account.isPresent() ? DurableFiles.directory(parent).resolve("data") : directory;
+        Path data = data(target);
+        Path parent = DurableFiles.directory(data.resolveSibling(""));
         var command = command(member, formed, data);
         if (account.isPresent()) {
             command =
@@ -169,7 +231,6 @@ public record EtcdutlRestore(
             if (term > 0) {
                 WalFile.raiseTerm(data.resolve(LOG), term);
             }
-            return data;
         } finally {
             tool.destroyForcibly();
             Files.deleteIfExists(output);
@@ -217,6 +278,16 @@ public record EtcdutlRestore(
         return near.resolve("." + member + ".restoring");
     }
 
+    /// Before 3.5, the tool refuses a data directory that exists, so a [ScratchAccount] gets its
+    /// parent.
+    private static Path data(Target target) {
+        return directory(target.member(), target.near()).resolve("output/data");
+    }
+
+    private static Path database(Target target) {
+        return data(target).resolve(DATABASE);
+    }
+
     private static Path output(String member, Path near) {
         return near.resolve("." + member + ".restoring.log");
     }
@@ -226,7 +297,7 @@ public record EtcdutlRestore(
         var command = new ArrayList<String>();
         command.add(binaries.verified(binaries.restoreTool()).toString());
         command.addAll(List.of("snapshot", "restore", snapshot.toString()));
-        if (justVerified) {
+        if (input != Input.UNCHECKED) {
             command.add("--skip-hash-check");
         }
         command.add("--name=" + member);

@@ -11,6 +11,7 @@ import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
 import dev.quorate.backup.snapshot.mvcc.RebuildException;
 import dev.quorate.backup.snapshot.rebuild.RebuildResult;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.restore.plan.RestoreChain;
 
 import java.io.IOException;
@@ -19,7 +20,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// A rebuilt snapshot file that etcd's restore tool accepts.
+/// A rebuilt snapshot file. With its trailer, etcd's restore tool accepts it.
 ///
 /// @param chain the chain that was actually used
 /// @param leases the leases found in the archive
@@ -35,11 +36,12 @@ public record RebuiltSnapshot(
     ///
     /// @param target a file that does not exist, in a directory that does
     /// @throws OperatorException [Failure#MISMATCH] if verification fails
-    public static RebuiltSnapshot write(StagedInputs inputs, RebuildOptions options, Path target)
+    public static RebuiltSnapshot write(
+            StagedInputs inputs, RebuildOptions options, Path target, Trailer trailer)
             throws IOException, InterruptedException {
         try (var sample = new BackgroundTask<>("rebuild-check", () -> compare(inputs))) {
             var counter = new ContentSummary.Counter();
-            var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target, counter);
+            var rebuilt = options.applyTo(inputs.rebuild()).writeTo(target, trailer, counter);
             try {
                 requireDigest(inputs, rebuilt);
                 return new RebuiltSnapshot(

@@ -18,6 +18,7 @@ import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.EtcdBinary;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.restore.install.EtcdutlRestore;
+import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.restore.rescue.read.Bytes;
 import dev.quorate.restore.rescue.read.Message;
 import dev.quorate.restore.rescue.read.WalFile;
@@ -62,8 +63,7 @@ record ScratchEtcd(EtcdBinaries binaries, Path directory) {
     Path replay(Path base, Stream<Bytes> requests) throws IOException, InterruptedException {
         var idleMax = IDLE_MAX.plusMinutes(Files.size(base) >> 30);
         var data =
-                new EtcdutlRestore(
-                                binaries, base, /* unprivileged= */ true, /* justVerified= */ false)
+                new EtcdutlRestore(binaries, base, /* unprivileged= */ true, Input.UNCHECKED)
                         .prepare(
                                 SELF.member(),
                                 new NewCluster(List.of(SELF, ABSENT), new Incarnation("rescue")),

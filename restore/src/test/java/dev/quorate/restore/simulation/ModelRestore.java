@@ -29,7 +29,7 @@ record ModelRestore(World world, Path file) implements RestoredData {
 
     static SnapshotReport report(Path file) throws IOException, InterruptedException {
         try (var snapshot = SnapshotFile.open(file)) {
-            return switch (snapshot.verify(TrailerRule.REQUIRED)) {
+            return switch (snapshot.verify(TrailerRule.OPTIONAL)) {
                 case SnapshotVerdict.Intact(var report) -> report;
                 case SnapshotVerdict.Corrupt(var findings) ->
                         throw new Violation(

@@ -6,6 +6,7 @@ import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.log.RecoveryWindow.Range;
 import dev.quorate.backup.repository.BackupRepository;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.manager.simulation.Violation;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.RestorePlan;
@@ -104,6 +105,7 @@ record RecoveryPhase(
                     new SnapshotRebuilder(inputs.archive(), plan, world)
                             .writeTo(
                                     file,
+                                    Trailer.APPENDED,
                                     inputs.scratch(),
                                     inputs.scratch(),
                                     TransferListener.none());

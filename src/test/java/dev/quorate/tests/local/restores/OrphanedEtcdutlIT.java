@@ -18,8 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 
-/// Tests an etcdutl process that outlives a killed restore. With a large database, it can run for
-/// minutes.
+/// Tests an etcdutl process that outlives a killed restore.
 class OrphanedEtcdutlIT {
     private static final String VERSION = "3.6.16";
     private static final Path PROGRAMS = programs();
@@ -85,8 +84,7 @@ class OrphanedEtcdutlIT {
         assertThat(reached).isTrue();
         assertThat(cluster.memberProcesses())
                 .extracting(MemberProcess::dataDirectory)
-                .allSatisfy(directory ->
-                        assertThat(directory.getFileName().toString()).endsWith(".restoring"))
+                .allSatisfy(directory -> assertThat(directory.toString()).contains(".restoring/"))
                 .hasSize(1);
         Files.delete(PIPE);
 

@@ -13,6 +13,7 @@ import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.backup.log.segment.Segment;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.restore.plan.RestoreChain;
@@ -391,7 +392,8 @@ class PointInTimeIT {
             return RebuiltSnapshot.write(
                     inputs,
                     new RebuildOptions(RevisionBump.disabled(), false, EtcdVersion.parse(VERSION)),
-                    target);
+                    target,
+                    Trailer.APPENDED);
         }
     }
 

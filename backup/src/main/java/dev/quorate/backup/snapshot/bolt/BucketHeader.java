@@ -10,7 +10,7 @@ import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 ///
 /// @param rootPage 0 if the bucket is inline
 /// @param headerOffset the file offset of the header
-/// @param end the end of the page image; only for an inline bucket
+/// @param end the end of the header, or of an inline bucket's page image
 public record BucketHeader(String name, long rootPage, long sequence, long headerOffset, long end) {
 
     private static final int SHOWN_CHARACTERS_MAX = 40;

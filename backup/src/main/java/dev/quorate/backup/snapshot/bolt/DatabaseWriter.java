@@ -27,8 +27,23 @@ public final class DatabaseWriter implements AutoCloseable {
     private final TreeMap<String, byte[]> buckets = new TreeMap<>();
 
     public DatabaseWriter(FileChannel channel, int pageBytes) throws IOException {
-        sink = new PageSink(channel, pageBytes);
+        this(new PageSink(channel, pageBytes, 0));
         sink.start();
+    }
+
+    private DatabaseWriter(PageSink sink) {
+        this.sink = sink;
+    }
+
+    /// Continues a file after its last page, which overwrites a trailer.
+    static DatabaseWriter appendingTo(FileChannel channel, MetaPage meta) {
+        return new DatabaseWriter(new PageSink(channel, (int) meta.pageBytes(), meta.usedBytes()));
+    }
+
+    /// Keeps a bucket of the file that is continued.
+    void keep(BucketHeader bucket, FileBytes file) {
+        int bytes = Math.toIntExact(bucket.end() - bucket.headerOffset());
+        buckets.put(bucket.name(), file.copy(bucket.headerOffset(), bytes));
     }
 
     /// Writes a new file that has etcd's buckets, no records and no checksum.
@@ -59,6 +74,15 @@ public final class DatabaseWriter implements AutoCloseable {
     ///
     /// @param transaction the transaction ID of the base file
     public void finish(long transaction, long rootSequence) throws IOException {
+        finish(transaction, rootSequence, new long[0]);
+    }
+
+    /// @param free the IDs of the free pages, in ascending order
+    void finish(long transaction, long rootSequence, long[] free) throws IOException {
+        if (free.length >= PageLayout.FREELIST_COUNT_FOLLOWS) {
+            throw new IllegalArgumentException("too many free pages: " + free.length);
+        }
+
         long root;
         try (var tree = new TreeWriter(sink, LEAF_FLAG_BUCKET)) {
             for (var bucket : buckets.entrySet()) {
@@ -66,7 +90,14 @@ public final class DatabaseWriter implements AutoCloseable {
             }
             root = tree.finishTree();
         }
-        long freelist = sink.begin(FLAG_FREELIST, 0, PAGE_HEADER_BYTES);
+        long freelist =
+                sink.begin(
+                        FLAG_FREELIST,
+                        free.length,
+                        PAGE_HEADER_BYTES + (long) Long.BYTES * free.length);
+        for (long page : free) {
+            sink.putLong(page);
+        }
         sink.end();
         long pages = sink.nextPage();
         long even = (transaction + 2) & ~1L;

@@ -22,6 +22,10 @@ final class Freelist {
         this.meta = meta;
     }
 
+    boolean isEmpty() {
+        return bytes.unsignedShort(meta.freelistPage() * meta.pageBytes() + PAGE_COUNT) == 0;
+    }
+
     /// Marks the list's own pages as visited.
     void markPages(OffHeapBitSet reached) throws SnapshotException {
         long page = meta.freelistPage();

@@ -31,7 +31,9 @@ final class PageSink implements AutoCloseable {
     private int filled;
     private long flushed;
 
-    PageSink(FileChannel channel, int pageBytes) throws IOException {
+    /// @param offset the position of the first page that is written
+    PageSink(FileChannel channel, int pageBytes, long offset) {
+        this.flushed = offset;
         this.channel = channel;
         this.pageBytes = pageBytes;
     }

@@ -223,13 +223,13 @@ public record Rebuild(
     /// @throws RebuildException if the base and events cannot produce the requested revision
     /// @throws SnapshotException if the base cannot be read
     public RebuildResult writeTo(Path target) throws IOException, InterruptedException {
-        return writeTo(target, _ -> {});
+        return writeTo(target, Trailer.APPENDED, _ -> {});
     }
 
     /// Writes the file, and does the work of [#forEachLive], if possible in the same pass.
-    public RebuildResult writeTo(Path target, EntryVisitor live)
+    public RebuildResult writeTo(Path target, Trailer trailer, EntryVisitor live)
             throws IOException, InterruptedException {
-        return new RebuildInput(this).writeTo(target, live);
+        return new RebuildInput(this).writeTo(target, trailer, live);
     }
 
     private static void require(boolean condition, String what, long value) {

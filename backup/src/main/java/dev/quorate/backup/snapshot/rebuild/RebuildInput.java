@@ -104,9 +104,10 @@ final class RebuildInput {
         });
     }
 
-    RebuildResult writeTo(Path target, EntryVisitor live) throws IOException, InterruptedException {
+    RebuildResult writeTo(Path target, Trailer trailer, EntryVisitor live)
+            throws IOException, InterruptedException {
         requireReachable();
-        return reading(() -> new RebuildWriter(this, compaction()).writeTo(target, live));
+        return reading(() -> new RebuildWriter(this, compaction(), trailer).writeTo(target, live));
     }
 
     /// Returns the positions of the entries that survive a compaction, excluding tombstones.

@@ -21,16 +21,18 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Objects;
 
-/// Executes a rebuild: writes a temporary file, verifies it, appends the trailer, syncs it and
-/// renames it.
+/// Executes a rebuild: writes a temporary file, verifies it, appends the trailer if asked, syncs it
+/// and renames it.
 final class RebuildWriter {
 
     private final RebuildInput source;
     private final Compaction compaction;
+    private final Trailer trailer;
 
-    RebuildWriter(RebuildInput source, Compaction compaction) {
+    RebuildWriter(RebuildInput source, Compaction compaction, Trailer trailer) {
         this.source = source;
         this.compaction = compaction;
+        this.trailer = trailer;
     }
 
     RebuildResult writeTo(Path target, EntryVisitor live) throws IOException, InterruptedException {
@@ -51,9 +53,11 @@ final class RebuildWriter {
                 report = readBack(partial, database.entries());
                 var _ = sync.get();
             }
-            append(partial, HexFormat.of().parseHex(report.sha256()));
+            if (trailer == Trailer.APPENDED) {
+                report = appendTrailer(partial, report);
+            }
             DurableFiles.rename(partial, target);
-            return database.result(target, report.withTrailer());
+            return database.result(target, report);
         } catch (ClosedByInterruptException e) {
             // Clear the interrupt flag, as is usual when throwing InterruptedException.
             var _ = Thread.interrupted();
@@ -68,7 +72,11 @@ final class RebuildWriter {
     private SnapshotReport readBack(Path file, long entries)
             throws IOException, InterruptedException {
         try (var written = SnapshotFile.open(file)) {
-            return switch (written.verify(TrailerRule.OPTIONAL)) {
+            SnapshotVerdict verdict =
+                    trailer == Trailer.APPENDED
+                            ? written.verify(TrailerRule.OPTIONAL)
+                            : written.verifyStructure();
+            return switch (verdict) {
                 case SnapshotVerdict.Intact(var report) -> {
                     requireEqual("entry count", entries, report.entries());
                     requireEqual("revision", revisionAfter(), report.revision());
@@ -103,7 +111,14 @@ final class RebuildWriter {
         }
     }
 
-    /// Appends the trailer, and syncs the file.
+    /// Appends the report's SHA-256, syncs the file, and returns its new report.
+    static SnapshotReport appendTrailer(Path file, SnapshotReport hashed) throws IOException {
+        SnapshotReport complete = hashed.withTrailer();
+        append(file, HexFormat.of().parseHex(complete.sha256()));
+        return complete;
+    }
+
+    /// Appends bytes, and syncs the file.
     private static Path append(Path file, byte[] trailer) throws IOException {
         try (var channel = DurableFiles.append(file)) {
             for (var bytes = ByteBuffer.wrap(trailer); bytes.hasRemaining(); ) {

@@ -24,6 +24,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.manager.apply.MemberPreflight;
@@ -689,7 +690,7 @@ public final class InPlacePlanner implements Closeable {
         var scratch = ScratchDirectory.at(cluster.handle().state().scratch());
         Path file = scratch.newFile();
         try (var transfer = cluster.progress().transfer()) {
-            var _ = rebuilder(source).writeTo(file, scratch, scratch, transfer);
+            var _ = rebuilder(source).writeTo(file, Trailer.OMITTED, scratch, scratch, transfer);
             return Files.size(file);
         } finally {
             Files.deleteIfExists(file);

@@ -21,6 +21,7 @@ import dev.quorate.app.restore.RestoreRequest.Undecided;
 import dev.quorate.backup.catalog.DrillRecord.Phases;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.spec.ClusterSpec;
@@ -488,7 +489,12 @@ public final class RestoreService {
             var partial = staging.newFile();
             var rebuilt =
                     new SnapshotRebuilder(sources.source(plan.point().target()), plan, clock)
-                            .writeTo(partial, sources.scratch(), staging, transfer);
+                            .writeTo(
+                                    partial,
+                                    Trailer.APPENDED,
+                                    sources.scratch(),
+                                    staging,
+                                    transfer);
             Files.move(partial, file);
             time.assign(Part.FETCH, rebuilt.fetch());
             time.end(Part.REBUILD);

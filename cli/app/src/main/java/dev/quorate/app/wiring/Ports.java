@@ -51,8 +51,8 @@ public record Ports(
                 root -> ManagerState.open(root),
                 (address, settings) -> Stores.open(address, settings),
                 EtcdInstaller.on(Machine.current().withVariables(variables)),
-                (binaries, snapshot, justVerified) ->
-                        EtcdutlRestore.forSnapshot(binaries, snapshot, justVerified),
+                (binaries, snapshot, input) ->
+                        EtcdutlRestore.forSnapshot(binaries, snapshot, input),
                 ProcessorTime.SYSTEM,
                 new EtcdChecks.OverNetwork(clock),
                 () -> new SecureRandom().nextLong());

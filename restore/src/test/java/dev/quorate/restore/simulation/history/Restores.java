@@ -9,6 +9,7 @@ import dev.quorate.backup.history.UnrecordedForks;
 import dev.quorate.backup.log.ChangeLog;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
+import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.plan.LogSearch;
@@ -142,7 +143,7 @@ record Restores(HistoryWorld world, BackupStore store, StoredHistory history) {
                             RevisionBump.beyond(catalog.highestRevision()),
                             false,
                             EtcdVersion.parse("3.6.14"));
-            var _ = RebuiltSnapshot.write(inputs, options, file);
+            var _ = RebuiltSnapshot.write(inputs, options, file, Trailer.APPENDED);
             return new Restored(
                     point.revision(),
                     keys(file),

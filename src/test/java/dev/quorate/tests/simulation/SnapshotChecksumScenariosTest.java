@@ -1,0 +1,75 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.manager.state.directory.ManagerState;
+import dev.quorate.manager.state.directory.StoredClusterState;
+import dev.quorate.tests.local.gameday.Manager;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Interrupts an in-place restore before and after it has written the checksum of its snapshot.
+class SnapshotChecksumScenariosTest {
+    private static StoredClusterState state(Story story) throws IOException {
+        return ManagerState.open(story.deployment.home()).clusterDirectory(Deployment.CLUSTER);
+    }
+
+    private static boolean hasUnhashedSnapshot(Story story) throws IOException {
+        if (!Files.isDirectory(state(story).scratch())) {
+            return false;
+        }
+        try (Stream<Path> files = Files.list(state(story).scratch())) {
+            return files.filter(Files::isRegularFile)
+                    .map(file -> file.toFile().length())
+                    .anyMatch(bytes -> bytes > 0 && bytes % 4096 == 0);
+        }
+    }
+
+    @Test
+    void restoreThatIsKilledWhileItStagesStartsOver() throws IOException {
+        Story.play(story -> {
+            Set<String> backedUp = story.keys();
+            String restore = story.backUp();
+            Set<String> current = story.keys();
+            var before = state(story).record();
+            story.deployment.manager.atEachStep((program, _) -> {
+                if (hasUnhashedSnapshot(story)) {
+                    program.kill();
+                }
+            });
+
+            story.run(restore).expect(Manager.KILLED);
+
+            story.deployment.manager.atEachStep((_, _) -> {});
+            assertThat(state(story).record()).isEqualTo(before);
+            assertThat(story.keys()).containsAll(current);
+            story.run(restore).expect(0);
+            assertThat(story.keys()).containsAll(backedUp);
+        });
+    }
+
+    @Test
+    void resumedRestoreChecksTheSnapshotWithItsChecksum() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            story.killAtCommit(restore);
+            Path snapshot = state(story).snapshot(state(story).record().incarnation());
+            byte[] intact = Files.readAllBytes(snapshot);
+            byte[] damaged = intact.clone();
+            // The padding of the last page, which only the checksum covers.
+            damaged[damaged.length - 33] ^= 1;
+
+            Files.write(snapshot, damaged);
+            assertThat(story.run(restore).err()).contains("checksum mismatch");
+
+            Files.write(snapshot, intact);
+            story.run(restore).expect(0);
+        });
+    }
+}
