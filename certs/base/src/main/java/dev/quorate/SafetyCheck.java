@@ -13,6 +13,8 @@ public enum SafetyCheck {
     SILENT_MEMBERS,
     /// The cluster has keys in the v2 store, which no backup contains.
     V2_KEYS,
+    /// The running cluster does not continue the backups that a plan was made from.
+    DIFFERENT_DATA,
     /// A known fault would keep a stopped member from starting again.
     PREFLIGHT,
     /// The keys belong to Kubernetes objects.

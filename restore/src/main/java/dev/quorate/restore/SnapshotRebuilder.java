@@ -6,7 +6,6 @@ import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
-
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +28,11 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
 
     public static long bytesMax(RestorePlan plan) {
         return (long) (plan.point().chain().rawBytes() * SPARE);
+    }
+
+    /// Returns an upper bound for the inputs and the file together.
+    public static long spaceMax(RestorePlan plan) {
+        return 2 * bytesMax(plan);
     }
 
     /// Checks the space for [#writeTo]. The directories need not exist.

@@ -154,7 +154,8 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
     @Override
     public long snapshot(Endpoint endpoint, OutputStream sink, Duration idleDeadline)
             throws EtcdException, IOException {
-        byte[] bytes = MemberFiles.database(member(endpoint)).array();
+        MemberImage sent = deployment.snapshots.send(site.hostOf(endpoint), member(endpoint));
+        byte[] bytes = MemberFiles.database(sent).array();
         sink.write(bytes);
         return bytes.length;
     }

@@ -4,6 +4,8 @@ import dev.quorate.backup.store.BackupStore;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelOwner;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.HostSpec;
@@ -82,6 +84,9 @@ final class Deployment implements Site, AutoCloseable {
     /// Changes what the manager sees of a responding member.
     BiFunction<Integer, EndpointProbe, EndpointProbe> probes = (_, probe) -> probe;
 
+    /// Changes the data that a member sends as a snapshot.
+    SnapshotSender snapshots = (_, member) -> member;
+
     boolean etcdInstalled = true;
 
     StoreWrapper stores = (store, _, _) -> store;
@@ -90,6 +95,11 @@ final class Deployment implements Site, AutoCloseable {
     interface StoreWrapper {
         /// @param deposed whether the process runs on the machine [#deposed]
         BackupStore wrap(BackupStore store, StoreAddress address, boolean deposed);
+    }
+
+    /// Runs for each snapshot that a member sends.
+    interface SnapshotSender {
+        MemberImage send(int host, MemberImage member) throws EtcdException;
     }
 
     /// Changes the files that were copied from a host.

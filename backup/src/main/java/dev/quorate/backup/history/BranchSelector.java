@@ -26,8 +26,22 @@ public record BranchSelector(
         UnrecordedForks search,
         LiveContent live,
         Optional<LineageId> ownLineage) {
+
     /// @param explanation says why this history was selected, if there are others
-    public record Selection(StoredHistory history, Optional<String> explanation) {}
+    /// @param cluster whether the running cluster continues it
+    public record Selection(
+            StoredHistory history, Optional<String> explanation, Comparison cluster) {
+        /// A history that the records alone select, so the cluster is not asked.
+        public Selection(StoredHistory history, Optional<String> explanation) {
+            this(history, explanation, () -> Agreement.NOT_COMPARABLE);
+        }
+    }
+
+    /// Compares a branch with the running cluster. This downloads a snapshot only if the operator
+    /// has chosen among several branches.
+    public interface Comparison {
+        Agreement get() throws InterruptedException;
+    }
 
     /// Selects the branch for a reader that names neither a branch nor a lineage.
     ///
@@ -52,7 +66,7 @@ public record BranchSelector(
     /// Selects the branch that the operator has named.
     public Selection selectNamed(String id) throws IOException, InterruptedException {
         Branches branches = branches();
-        return using(branches, branches.named(id), "as requested");
+        return requested(branches, branches.named(id), "as requested");
     }
 
     /// Selects the branch that has a lineage. If several have it, they are decided as in [#select].
@@ -69,7 +83,7 @@ public record BranchSelector(
             return new Selection(branches.main(), Optional.empty());
         }
         if (having.size() == 1) {
-            return using(branches, having.getFirst(), "which has the requested lineage");
+            return requested(branches, having.getFirst(), "which has the requested lineage");
         }
         if (!branches.undecided().isEmpty() && unreplaced(branches).isEmpty()) {
             throw forked(branches.undecided());
@@ -98,7 +112,8 @@ public record BranchSelector(
         var confirmed =
                 ContinuityRules.confirmedBranch(undecided, agreements)
                         .orElseThrow(() -> forked(undecided));
-        return using(branches, confirmed, "which matches the running cluster");
+        return using(
+                branches, confirmed, "which matches the running cluster", () -> Agreement.EQUAL);
     }
 
     /// Returns this manager's lineage if another has recorded a rollback that the cluster never
@@ -114,10 +129,16 @@ public record BranchSelector(
         return Set.of();
     }
 
-    private static Selection using(Branches branches, Branch branch, String reason) {
+    private Selection requested(Branches branches, Branch branch, String reason) {
+        return using(branches, branch, reason, () -> live.compare(branch.end()));
+    }
+
+    private static Selection using(
+            Branches branches, Branch branch, String reason, Comparison cluster) {
         return new Selection(
                 branches.historyOf(branch),
-                Optional.of("Using branch %s of the backups, %s.".formatted(branch.id(), reason)));
+                Optional.of("Using branch %s of the backups, %s.".formatted(branch.id(), reason)),
+                cluster);
     }
 
     /// Names a branch that the operator may have expected: this manager's, or the one with the

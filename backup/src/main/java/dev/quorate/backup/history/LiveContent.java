@@ -38,22 +38,47 @@ public interface LiveContent {
     /// Returns the content of a cluster, where one member sends a snapshot for each comparison.
     static LiveContent of(Cluster cluster) {
         return states -> {
-            try (var snapshot =
-                    MemberSnapshot.take(
+            Optional<Ready> ready = prepare(cluster);
+            return ready.isPresent() ? ready.get().content().compareAll(states) : Map.of();
+        };
+    }
+
+    /// A member that was found to be up to date.
+    ///
+    /// @param content only downloads and reads the snapshot, so it can run beside other work. It
+    ///   can compare the states that were recorded before [LiveContent#prepare] was called.
+    /// @param bytes the space that it needs in the cluster's scratch directory
+    record Ready(LiveContent content, long bytes) {}
+
+    /// Chooses the member for one comparison. Returns empty if none can be asked, or if its
+    /// snapshot does not fit.
+    static Optional<Ready> prepare(Cluster cluster) throws InterruptedException {
+        try {
+            MemberSnapshot.Request request =
+                    MemberSnapshot.request(
                             cluster.etcd(),
                             healthyMember(cluster),
-                            ScratchDirectory.at(cluster.state().scratch()))) {
-                return SnapshotDigests.compare(
-                        snapshot.file(),
-                        OptionalLong.empty(),
-                        states,
-                        new DigestKey(cluster.pki().signer()));
-            } catch (EtcdException | IOException | OperatorException failed) {
-                LoggerFactory.getLogger(LiveContent.class)
-                        .debug("cannot compare with cluster {}", cluster.name(), failed);
-                return Map.of();
-            }
-        };
+                            ScratchDirectory.at(cluster.state().scratch()));
+            var key = new DigestKey(cluster.pki().signer());
+            return Optional.of(
+                    new Ready(states -> download(request, states, key), request.bytes()));
+        } catch (EtcdException | IOException | OperatorException failed) {
+            LoggerFactory.getLogger(LiveContent.class)
+                    .debug("cannot compare with cluster {}", cluster.name(), failed);
+            return Optional.empty();
+        }
+    }
+
+    private static Map<RecordedState, Agreement> download(
+            MemberSnapshot.Request request, Collection<RecordedState> states, DigestKey key)
+            throws InterruptedException {
+        try (var snapshot = request.download()) {
+            return SnapshotDigests.compare(snapshot.file(), OptionalLong.empty(), states, key);
+        } catch (EtcdException | IOException | OperatorException failed) {
+            LoggerFactory.getLogger(LiveContent.class)
+                    .debug("cannot compare with member {}", request.member(), failed);
+            return Map.of();
+        }
     }
 
     /// Returns a healthy voter, preferably a follower, which has less to do.

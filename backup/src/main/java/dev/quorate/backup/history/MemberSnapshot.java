@@ -38,21 +38,35 @@ public final class MemberSnapshot implements Closeable {
     /// @throws dev.quorate.OperatorException if the scratch directory has too little space
     public static MemberSnapshot take(Etcd etcd, Endpoint member, ScratchDirectory scratch)
             throws EtcdException, IOException, InterruptedException {
+        return request(etcd, member, scratch).download();
+    }
+
+    /// The first half of [#take]: checks that the member is up to date, and that its snapshot fits.
+    static Request request(Etcd etcd, Endpoint member, ScratchDirectory scratch)
+            throws EtcdException, InterruptedException {
         var probe = etcd.probe(member, CALL_TIMEOUT);
         if (!probe.linearizable()) {
             throw new EtcdException(EtcdException.Kind.OTHER, probe.problem());
         }
         // This is what a backup needs, so failing backups report a lack of space.
-        scratch.requireSpace(probe.status().orElseThrow().dbSize() * 6 / 5);
-        var path = Files.createFile(scratch.newFile(), DurableFiles.OWNER_FILE);
-        try {
-            try (var out = new BufferedOutputStream(DiskReserve.output(path), BUFFER_BYTES)) {
-                etcd.snapshot(member, out, IDLE_TIMEOUT);
+        long bytes = probe.status().orElseThrow().dbSize() * 6 / 5;
+        scratch.requireSpace(bytes);
+        return new Request(etcd, member, scratch, bytes);
+    }
+
+    /// @param bytes the space that the download may need
+    record Request(Etcd etcd, Endpoint member, ScratchDirectory scratch, long bytes) {
+        MemberSnapshot download() throws EtcdException, IOException, InterruptedException {
+            var path = Files.createFile(scratch.newFile(), DurableFiles.OWNER_FILE);
+            try {
+                try (var out = new BufferedOutputStream(DiskReserve.output(path), BUFFER_BYTES)) {
+                    etcd.snapshot(member, out, IDLE_TIMEOUT);
+                }
+                return new MemberSnapshot(path);
+            } catch (Throwable failed) {
+                Files.deleteIfExists(path);
+                throw failed;
             }
-            return new MemberSnapshot(path);
-        } catch (Throwable failed) {
-            Files.deleteIfExists(path);
-            throw failed;
         }
     }
 

@@ -42,6 +42,7 @@ import java.util.List;
     SafetyCheck.UNREACHABLE_HOSTS,
     SafetyCheck.SILENT_MEMBERS,
     SafetyCheck.V2_KEYS,
+    SafetyCheck.DIFFERENT_DATA,
     SafetyCheck.PREFLIGHT
 })
 public final class RestorePlanCommand extends TargetCommand {

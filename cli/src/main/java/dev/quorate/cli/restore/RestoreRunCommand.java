@@ -47,6 +47,7 @@ import java.util.Optional;
     SafetyCheck.UNREACHABLE_HOSTS,
     SafetyCheck.SILENT_MEMBERS,
     SafetyCheck.V2_KEYS,
+    SafetyCheck.DIFFERENT_DATA,
     SafetyCheck.PREFLIGHT
 })
 public final class RestoreRunCommand extends TargetCommand {
@@ -132,6 +133,9 @@ public final class RestoreRunCommand extends TargetCommand {
             boolean continuesRepository =
                     result.cluster().equals(Optional.of(restored.base().cluster()));
             if (continuesRepository) {
+                terminal.note(
+                        "Cluster \"%s\" serves clients; a backup follows"
+                                .formatted(result.cluster().get()));
                 Duration before = services().commandTime();
                 backUp(result.cluster().get(), terminal);
                 result = result.withBackup(services().commandTime().minus(before));

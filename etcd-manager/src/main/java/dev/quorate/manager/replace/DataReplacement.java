@@ -16,7 +16,6 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
-
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -266,8 +265,10 @@ public record DataReplacement(
     /// Runs the remaining phases of the replacement in the record.
     ///
     /// @param applied is told of each phase that has been applied
+    /// @param serving runs before each further phase once a majority of the new members serves
     /// @return the members that have the data. The others were lost after the start.
-    public List<Placement> run(Consumer<Phase> applied) throws IOException, InterruptedException {
+    public List<Placement> run(Consumer<Phase> applied, Runnable serving)
+            throws IOException, InterruptedException {
         var record = state.record();
         if (record.hasMismatch()) {
             throw mismatch(record);
@@ -278,6 +279,9 @@ public record DataReplacement(
         for (int round = 0; round < PHASES_MAX; round++) {
             var phase = DataReplacementPlanner.next(request, report, unverified);
             var intact = DataReplacementPlanner.intact(request, report);
+            if (DataReplacementPlanner.serves(request, report)) {
+                serving.run();
+            }
             switch (phase) {
                 case STAGE, STOP, SWAP -> {
                     if (!state.hasSnapshot(request.incarnation())

@@ -81,6 +81,15 @@ public final class DataReplacementPlanner {
                         .toList());
     }
 
+    /// Returns whether a majority of the new members serves.
+    static boolean serves(Intent.Restore request, DataReport report) {
+        long serving =
+                intact(request, report).placements().stream()
+                        .filter(at -> report.on(at.host()).activity() == Activity.SERVING)
+                        .count();
+        return serving > request.placements().size() / 2;
+    }
+
     private static boolean started(Incarnation incarnation, DataReport report) {
         return report.hosts().stream()
                 .anyMatch(at -> at.incarnation().equals(incarnation) && at.started());

@@ -47,6 +47,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -87,6 +88,9 @@ public final class NodeDriver implements InPlaceDriver {
 
     private final Step start;
     private final boolean api;
+
+    /// Whether this command has seen every API server ready.
+    private boolean apiReady;
 
     /// The members before this command left some out.
     private List<KnownMembers.Member> before = List.of();
@@ -243,6 +247,7 @@ public final class NodeDriver implements InPlaceDriver {
                 ExternalSteps.Action finish = () -> onAll(affected, node -> finish(node, deadline));
                 if (api) {
                     steps.run(START_API, lock, finish);
+                    apiReady = true;
                 } else {
                     lock.check();
                     finish.run();
@@ -330,6 +335,12 @@ public final class NodeDriver implements InPlaceDriver {
                 this::requireSpace,
                 (member, directory) ->
                         nodes.node(member.host()).shell().stage(request.incarnation(), directory));
+    }
+
+    /// The clients of a control plane need its API servers, which start last.
+    @Override
+    public Optional<Instant> servingSince(Instant lastPhaseEnded) {
+        return api && !apiReady ? Optional.empty() : Optional.of(lastPhaseEnded);
     }
 
     @Override

@@ -32,6 +32,13 @@ public record RestoreChain(Backup base, long revision, List<Entry> segments) {
                 : RecordedState.of(segments.getLast().segment());
     }
 
+    /// Returns whether the snapshot, or the end of a segment, is this state.
+    public boolean passesThrough(RecordedState state) {
+        return RecordedState.of(base.manifest()).equals(state)
+                || segments.stream()
+                        .anyMatch(entry -> RecordedState.of(entry.segment()).equals(state));
+    }
+
     /// Returns the stored size of the segments.
     public long segmentBytes() {
         return segments.stream().mapToLong(entry -> entry.segment().objectBytes()).sum();

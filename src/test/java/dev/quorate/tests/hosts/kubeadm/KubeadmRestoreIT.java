@@ -128,7 +128,9 @@ public class KubeadmRestoreIT {
 
         assertThat(restored.out())
                 .contains("Restored revision " + target, "it was unavailable for");
-        assertThat(restored.err()).contains("every member matches the source");
+        assertThat(restored.err())
+                .contains("every member matches the source")
+                .containsSubsequence("every API server is ready", "serves clients again");
         assertServes("earlier", "later");
         assertThat(
                         kubernetes.kubectl(

@@ -121,7 +121,7 @@ class FalseHistoryIT {
                                             "--branch",
                                             clone.lineage())))
                     .contains("has different data")
-                    .doesNotContain("compared with the running cluster");
+                    .doesNotContain("up to the running cluster's revision");
 
             var data = prod.live();
             etcd.member(1).kill();

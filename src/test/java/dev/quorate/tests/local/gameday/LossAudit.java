@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
 public final class LossAudit {
     private static final Pattern TARGET = Pattern.compile("(?m)^Target +revision (\\d+)");
 
-    private static final Pattern LOSS = Pattern.compile("(?m)^Data loss +(?!none)\\S");
+    private static final Pattern LOSS =
+            Pattern.compile("(?m)^Data loss +(?!none|the running cluster has no later)\\S");
 
     /// Half of the amount by which a restore raises the revision.
     private static final long HALF_BUMP = 500_000_000;

@@ -131,7 +131,8 @@ class RecoveryProtectionIT {
                 succeed("restore run -c dev --latest --as dev --identity FILE --yes -f " + file);
         assertThat(restored.err())
                 .containsPattern("Estimate .*, backup ")
-                .containsPattern("Time .*, backup ");
+                .containsPattern("Time .*, backup ")
+                .contains("serves clients; a backup follows");
         var next = backUp("dev");
 
         var listed = succeed("backup list -c dev -o json").json();

@@ -376,7 +376,7 @@ public sealed class BackupScope implements AutoCloseable {
     }
 
     /// Returns the data of the running cluster, which is contacted only for a comparison.
-    public LiveContent liveContent() throws IOException {
+    private LiveContent liveContent() throws IOException {
         if (cluster.isEmpty() || cluster.get().record().state() != State.ACTIVE) {
             return LiveContent.UNAVAILABLE;
         }

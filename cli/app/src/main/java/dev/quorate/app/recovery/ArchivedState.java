@@ -7,12 +7,12 @@ import dev.quorate.backup.capture.SourceSelector;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.encryption.AgeRecipients;
-import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.UnreadableException;
 import dev.quorate.backup.format.VerificationLevel;
 import dev.quorate.backup.history.HistoryLedger;
-import dev.quorate.backup.history.LiveContent;
+import dev.quorate.backup.history.RecordedState;
+import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.log.segment.EncryptionHeader;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -40,59 +40,88 @@ record ArchivedState(Cluster cluster, BackupScope scope, ProgressListener progre
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
+    /// The state of the cluster at one moment.
+    private record Current(LineageId lineage, long revision, Manifest.Auth users) {}
+
+    /// Returns the newest state in the backups, if [#find] may succeed once the cluster is known to
+    /// have passed through it. Does not wait for the archiver.
+    Optional<RecordedState> newest(ClusterView view) throws IOException, InterruptedException {
+        Optional<Current> now = ask(view);
+        Optional<Backup> base = now.isPresent() ? base(now.get()) : Optional.empty();
+        if (base.isEmpty()) {
+            return Optional.empty();
+        }
+        LineageId lineage = now.get().lineage();
+        List<Entry> archived = restorable().following(lineage, base.get().manifest().revision());
+        RecordedState newest =
+                archived.isEmpty()
+                        ? RecordedState.of(base.get().manifest())
+                        : RecordedState.of(archived.getLast().segment());
+        if (newest.revision() < now.get().revision() && !streaming(lineage)) {
+            return Optional.empty();
+        }
+        return Optional.of(newest);
+    }
+
     /// Returns the newest backup of the lineage and the segments that lead from it to the current
     /// revision, if all are intact and have the current users, roles and recipients. No older
     /// backup qualifies, because retention keeps only the segments after the newest one for good.
-    Optional<RestoreChain> find(ClusterView view) throws IOException, InterruptedException {
+    ///
+    /// @param confirmed a result of [#newest] that the cluster's data has matched
+    Optional<RestoreChain> find(ClusterView view, RecordedState confirmed)
+            throws IOException, InterruptedException {
+        Optional<Current> now = ask(view);
+        Optional<Backup> base = now.isPresent() ? base(now.get()) : Optional.empty();
+        if (base.isEmpty()) {
+            return Optional.empty();
+        }
+        LineageId lineage = now.get().lineage();
+        long revision = now.get().revision();
+        if (base.get().manifest().revision() < revision) {
+            Deadline.after(ARCHIVE_WAIT, cluster.clock())
+                    .await(POLL_INTERVAL, () -> !streaming(lineage) || archived(lineage, revision));
+        }
+        Optional<RestoreChain> chain = restorable().from(base.get(), revision);
+        return chain.isPresent() && chain.get().passesThrough(confirmed) && usable(chain.get())
+                ? chain
+                : Optional.empty();
+    }
+
+    private Optional<Current> ask(ClusterView view) throws IOException, InterruptedException {
         var endpoint = SourceSelector.order(view, cluster.name()).getFirst().endpoint();
         try (var etcd = cluster.etcd().newWatchClient()) {
             var now = etcd.revision(endpoint, CALL_TIMEOUT);
             var incarnation = cluster.record().incarnation();
-            return find(
+            LineageId lineage =
                     new HistoryLedger(cluster.state(), scope.address().id())
                             .lineage(
                                     scope.repository().lineages(scope.requireTrust()),
                                     LineageId.of(now.clusterId(), incarnation),
-                                    incarnation),
-                    now.revision(),
-                    etcd.auth(endpoint, CALL_TIMEOUT));
+                                    incarnation);
+            AuthState auth = etcd.auth(endpoint, CALL_TIMEOUT);
+            var users = new Manifest.Auth(auth.enabled(), auth.revision());
+            return Optional.of(new Current(lineage, now.revision(), users));
         } catch (EtcdException unanswered) {
             return Optional.empty();
         }
     }
 
-    private Optional<RestoreChain> find(LineageId lineage, long revision, AuthState auth)
-            throws IOException, InterruptedException {
-        var catalog = scope.catalog();
-        var users = new Manifest.Auth(auth.enabled(), auth.revision());
-        var base =
-                catalog.backups().stream()
-                        .filter(backup -> backup.lineage().equals(lineage))
-                        .max(Comparator.comparing(Backup::id))
-                        .filter(backup -> backup.selectable(scope.requireTrust()))
-                        .filter(backup -> backup.manifest().auth().equals(users))
-                        .filter(backup -> backup.manifest().revision() <= revision);
+    private Optional<Backup> base(Current now) throws IOException, InterruptedException {
         // Without an archiver, a new snapshot is the only check of the lineage of an adopted
         // cluster.
-        if (base.isEmpty() || (!cluster.can(Capability.GUARD_HISTORY) && !streaming(lineage))) {
+        if (!cluster.can(Capability.GUARD_HISTORY) && !streaming(now.lineage())) {
             return Optional.empty();
         }
-        if (base.get().manifest().revision() < revision) {
-            Deadline.after(ARCHIVE_WAIT, cluster.clock())
-                    .await(POLL_INTERVAL, () -> !streaming(lineage) || archived(lineage, revision));
-        }
-        var chain =
-                new RestorableCatalog(catalog, scope.log().catalog(), scope.trustedKey())
-                        .from(base.get(), revision);
-        return chain.isPresent() && usable(chain.get()) && matchesCluster(chain.get())
-                ? chain
-                : Optional.empty();
+        return scope.catalog().backups().stream()
+                .filter(backup -> backup.lineage().equals(now.lineage()))
+                .max(Comparator.comparing(Backup::id))
+                .filter(backup -> backup.selectable(scope.requireTrust()))
+                .filter(backup -> backup.manifest().auth().equals(now.users()))
+                .filter(backup -> backup.manifest().revision() <= now.revision());
     }
 
-    /// Compares the end of the last segment, which a busy cluster may have written after the
-    /// revision.
-    private boolean matchesCluster(RestoreChain chain) throws InterruptedException {
-        return LiveContent.of(cluster).compare(chain.lastState()) == Agreement.EQUAL;
+    private RestorableCatalog restorable() throws IOException, InterruptedException {
+        return new RestorableCatalog(scope.catalog(), scope.log().catalog(), scope.trustedKey());
     }
 
     private boolean streaming(LineageId lineage) throws IOException {

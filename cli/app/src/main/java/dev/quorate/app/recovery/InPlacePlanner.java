@@ -60,7 +60,6 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
 import dev.quorate.restore.rebuild.RevisionBump;
-
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -247,6 +246,11 @@ public final class InPlacePlanner implements Closeable {
     ClusterView observeAgain() throws IOException, InterruptedException {
         view = cluster.observe();
         observedRevision = Math.max(observedRevision, view.revision());
+        return view;
+    }
+
+    /// Returns the observation that the plan was made from.
+    ClusterView view() {
         return view;
     }
 

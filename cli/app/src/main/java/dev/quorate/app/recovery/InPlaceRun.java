@@ -19,6 +19,7 @@ import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.RecordedState;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
@@ -47,6 +48,7 @@ import dev.quorate.restore.PhaseClock;
 import dev.quorate.restore.PhaseClock.Part;
 import dev.quorate.restore.Restorer;
 import dev.quorate.restore.ScratchSnapshot;
+import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.plan.RestoreChain;
@@ -69,7 +71,8 @@ import java.util.function.Function;
 /// has chosen.
 ///
 /// 1. Take the operation lock, and refuse if the record or the spec has changed since the plan.
-/// 2. Build one snapshot file for the revision.
+/// 2. Build one snapshot file for the revision. Meanwhile, [LiveComparison] checks the plan against
+///    the data of the running cluster.
 /// 3. Stage the new data on the hosts, next to the old data. The old members keep serving.
 /// 4. Check the plan against the hosts again. If the cluster has quorum, hold a backup of its
 ///    current state. Store the spec of the new members of a managed cluster.
@@ -110,6 +113,11 @@ public final class InPlaceRun {
     private final PhaseClock time;
     private final SurvivorCopy survivorCopy;
     private SettingsConfirmation confirmation = SettingsConfirmation.NONE;
+
+    /// The newest state in the backups that the running cluster has matched.
+    private Optional<RecordedState> archived = Optional.empty();
+
+    private boolean announced;
 
     InPlaceRun(
             InPlacePlanner planner,
@@ -168,7 +176,7 @@ public final class InPlaceRun {
                 if (confirmed.work().isPresent()) {
                     InPlacePlanner.Work work = confirmed.work().get();
                     planner.requireNoNewFault(work);
-                    recovered = begin(replacement, source, work).recovered();
+                    recovered = begin(replacement, source, confirmed).recovered();
                 }
                 return complete(
                         replacement, source, new Beginning(confirmed.planning(), recovered));
@@ -184,12 +192,19 @@ public final class InPlaceRun {
     }
 
     /// Runs the steps up to the point of no return, and returns what is installed.
-    private Work begin(DataReplacement replacement, ScratchSnapshot source, Work confirmed)
+    private Work begin(DataReplacement replacement, ScratchSnapshot source, InPlacePlan plan)
             throws IOException, InterruptedException {
+        Work confirmed = plan.work().orElseThrow();
+        var comparison = LiveComparison.of(cluster, plan, newestArchived());
         if (DataReplacementPlanner.sourceMayChange(cluster.record(), confirmed.request())) {
+            archived = comparison.during(() -> {}, 0);
             return stopAndChoose(replacement, source, confirmed);
         }
-        buildSnapshot(source, confirmed);
+        archived =
+                comparison.during(
+                        () -> buildSnapshot(source, confirmed),
+                        SnapshotRebuilder.spaceMax(confirmed.restore()));
+        time.end(Part.BACKUP);
         ProgressListener.Scope staging = progress.task(STAGING);
         DataReplacement.Saver afterStaging =
                 (view, served) -> {
@@ -355,12 +370,14 @@ public final class InPlaceRun {
         Instant begun = clock.instant();
         var servingAt = new AtomicReference<>(begun);
         List<Placement> intact =
-                replacement.run(phase -> {
-                    time.end(partOf(phase));
-                    if (phase != Phase.VERIFY) {
-                        servingAt.set(clock.instant());
-                    }
-                });
+                replacement.run(
+                        phase -> {
+                            time.end(partOf(phase));
+                            if (phase != Phase.VERIFY) {
+                                servingAt.set(clock.instant());
+                            }
+                        },
+                        () -> announceService(servingAt.get()));
         int planned = committed.placements().size();
         if (intact.size() < planned) {
             progress.warning(
@@ -371,6 +388,16 @@ public final class InPlaceRun {
                 .driver()
                 .servingSince(servingAt.get())
                 .map(end -> Duration.between(begun, end));
+    }
+
+    /// Tells the operator once that the outage is over. The rest of the command can take minutes.
+    private void announceService(Instant lastPhaseEnded) {
+        if (!announced && cluster.driver().servingSince(lastPhaseEnded).isPresent()) {
+            announced = true;
+            progress.note(
+                    "Cluster \"%s\" serves clients again; checks and a backup follow"
+                            .formatted(handle.name()));
+        }
     }
 
     private static Part partOf(Phase phase) {
@@ -499,12 +526,12 @@ public final class InPlaceRun {
         return withBackups(
                 "cannot save the current state, so an undo depends on the quarantined data",
                 (scope, backups) -> {
-                    Optional<BackupId> archived =
+                    Optional<BackupId> held =
                             RecoverySourceSelector.attempt(
                                     () -> holdArchived(scope, backups, view),
                                     _ -> Optional.<BackupId>empty());
-                    if (archived.isPresent()) {
-                        return archived.get();
+                    if (held.isPresent()) {
+                        return held.get();
                     }
                     BackupId id = backUp(backups);
                     backups.hold(id.toString(), HOLD_REASON);
@@ -515,10 +542,30 @@ public final class InPlaceRun {
                 });
     }
 
+    /// Returns empty if the store fails. [#saveCurrentState] reports that.
+    private Optional<RecordedState> newestArchived() throws IOException, InterruptedException {
+        ClusterView view = planner.view();
+        if (!QuorumStarter.hasQuorum(view)) {
+            return Optional.empty();
+        }
+        return RecoverySourceSelector.attempt(
+                () -> {
+                    try (BackupScope scope =
+                            repositories.openForReading(handle.name(), StoreChoice.CONFIGURED)) {
+                        return new ArchivedState(handle, scope, progress).newest(view);
+                    }
+                },
+                _ -> Optional.empty());
+    }
+
     private Optional<BackupId> holdArchived(
             BackupScope scope, BackupService backups, ClusterView view)
             throws IOException, InterruptedException {
-        Optional<RestoreChain> chain = new ArchivedState(handle, scope, progress).find(view);
+        if (archived.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<RestoreChain> chain =
+                new ArchivedState(handle, scope, progress).find(view, archived.get());
 
         if (chain.isEmpty()) {
             return Optional.empty();

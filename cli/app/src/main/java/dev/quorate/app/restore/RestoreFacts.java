@@ -177,35 +177,26 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         };
     }
 
-    /// Returns whether the history was selected from several branches.
-    boolean forked() {
-        return branch.explanation().isPresent();
-    }
-
-    /// Compares the running cluster with a point that has no later revisions. Equal revisions do
-    /// not mean equal data.
+    /// Returns whether the running cluster has passed through a point, as far as its revision and
+    /// the choice of the branch show. Equal revisions do not mean equal data.
     Agreement compareWithCluster(RestorePoint point) throws IOException, InterruptedException {
-        if (point.lost().live() && forked() && isOtherBranch()) {
-            return Agreement.DIFFERENT;
-        }
-        if (!point.lost().live() || point.lost().last() > point.revision()) {
+        if (!point.lost().live()) {
             return Agreement.NOT_COMPARABLE;
         }
         if (live.orElseThrow().revision() < point.revision()) {
             return Agreement.DIFFERENT;
         }
-        return scope.liveContent().compare(point.chain().lastState());
-    }
-
-    /// Returns whether the running cluster does not continue the newest backup. If a compaction
-    /// prevents the comparison, this manager's lineage is taken for the cluster's.
-    private boolean isOtherBranch() throws IOException, InterruptedException {
-        var end = catalog.newest().orElseThrow().lastState();
-        var agreement = scope.liveContent().compare(end);
-        if (agreement == Agreement.NOT_COMPARABLE) {
-            return scope.ownLineage().filter(own -> !own.equals(end.lineage())).isPresent();
+        if (branch.explanation().isEmpty()) {
+            return Agreement.NOT_COMPARABLE;
         }
-        return agreement == Agreement.DIFFERENT;
+        Agreement compared = branch.cluster().get();
+        // Without a comparison, this manager's lineage is taken for the cluster's.
+        boolean otherLineage =
+                scope.ownLineage().filter(own -> !own.equals(point.lineage())).isPresent();
+        if (compared == Agreement.NOT_COMPARABLE && otherLineage) {
+            return Agreement.DIFFERENT;
+        }
+        return compared;
     }
 
     /// Counts the segments that wait for their upload. The result is 0 while the cluster has

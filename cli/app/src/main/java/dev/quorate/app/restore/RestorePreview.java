@@ -193,56 +193,65 @@ public sealed interface RestorePreview {
 
     /// The changes that are not restored; see [RestorePoint.DataLoss].
     ///
-    /// @param live whether the running cluster confirmed the last revision or, if nothing is lost,
-    ///   the data
+    /// @param live whether the running cluster confirmed the last revision
+    /// @param dataCompared whether the data of the running cluster was found to continue the
+    ///   backups. Without that, an empty range does not mean that nothing is lost.
     /// @param clusterDiffers whether the running cluster has another history
     record Lost(
             Optional<Long> fromRevision,
             Optional<Long> toRevision,
             Optional<Long> events,
             boolean live,
+            boolean dataCompared,
             boolean clusterDiffers,
             List<LineageId> laterLineages) {
+        private static final String NOT_COMPARED = "; its data was not compared";
+
         static Lost of(RestorePoint point, Agreement cluster) {
             var lost = point.lost();
             var last = Optional.of(lost.last()).filter(revision -> revision > point.revision());
-            boolean confirmed =
-                    cluster == Agreement.EQUAL
-                            || (cluster == Agreement.NOT_COMPARABLE
-                                    && last.isPresent()
-                                    && lost.live());
+            boolean differs = cluster == Agreement.DIFFERENT;
             return new Lost(
                     last.map(_ -> point.revision() + 1),
                     last,
-                    cluster == Agreement.DIFFERENT ? Optional.empty() : lost.events(),
-                    confirmed,
-                    cluster == Agreement.DIFFERENT,
+                    differs ? Optional.empty() : lost.events(),
+                    lost.live() && !differs,
+                    cluster == Agreement.EQUAL,
+                    differs,
                     lost.later());
         }
 
         public String text() {
             var parts = new ArrayList<String>();
-            fromRevision.ifPresent(first ->
-                    parts.add(
-                            RevisionRange.text(first, toRevision.orElseThrow())
-                                    + events.map(count ->
-                                                    " (%s)".formatted(Text.count(count, "change")))
-                                            .orElse("")
-                                    + (live
-                                            ? ", compared with the running cluster"
-                                            : ", possibly more")));
+            fromRevision.ifPresent(first -> parts.add(revisions(first)));
             laterLineages.forEach(
                     lineage -> parts.add("all changes in the later lineage " + lineage));
             if (clusterDiffers) {
                 parts.add(
                         "unknown: the running cluster has different data than this restore point");
             }
-            if (parts.isEmpty()) {
-                return live
-                        ? "none: the running cluster has the same v3 keys"
-                        : "none recorded, but not confirmed by a running cluster";
+            if (!parts.isEmpty()) {
+                return String.join("; ", parts);
             }
-            return String.join("; ", parts);
+            if (dataCompared) {
+                return "none: the running cluster has the same v3 keys";
+            }
+            return live
+                    ? "the running cluster has no later revision" + NOT_COMPARED
+                    : "none recorded, but not confirmed by a running cluster";
+        }
+
+        private String revisions(long first) {
+            String range =
+                    RevisionRange.text(first, toRevision.orElseThrow())
+                            + events.map(count -> " (%s)".formatted(Text.count(count, "change")))
+                                    .orElse("");
+            if (!live) {
+                return range + ", possibly more";
+            }
+            return range
+                    + ", up to the running cluster's revision"
+                    + (dataCompared ? "" : NOT_COMPARED);
         }
     }
 

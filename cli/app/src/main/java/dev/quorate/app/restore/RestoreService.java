@@ -38,7 +38,6 @@ import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.ContentSummary;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,10 +51,6 @@ import java.util.function.Function;
 
 /// Restores a point in time into a new cluster or a snapshot file.
 public final class RestoreService {
-    /// Reading a larger snapshot from the running cluster would double the time of a restore beside
-    /// it.
-    private static final long COMPARED_BYTES_MAX = 100L << 20;
-
     private final Clusters clusters;
     private final SpecLoader specs;
     private final EtcdInstaller installer;
@@ -307,15 +302,7 @@ public final class RestoreService {
     private RestorePreview.Reachable describe(
             RestoreRequest request, RestoreFacts sources, RestorePlan plan, Details details)
             throws IOException, InterruptedException {
-        boolean replacesNothing =
-                request.destination() instanceof ToFile
-                        || request.destination() instanceof NewCluster;
-        var snapshot = plan.point().chain().base().manifest();
-        boolean large = snapshot.raw().bytes() > COMPARED_BYTES_MAX;
-        var running =
-                replacesNothing && large && !sources.forked()
-                        ? Agreement.NOT_COMPARABLE
-                        : sources.compareWithCluster(plan.point());
+        Agreement running = sources.compareWithCluster(plan.point());
         return describe(request, sources, plan, details, running).plannedIn(commandTime.elapsed());
     }
 
