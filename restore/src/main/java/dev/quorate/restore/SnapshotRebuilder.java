@@ -6,6 +6,7 @@ import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
 import dev.quorate.restore.rebuild.StagedInputs;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -97,7 +97,11 @@ class LiveComparisonScenariosTest {
 
             story.run(RESTORE)
                     .expectRefusal(
-                            6, CONTRADICTION, "Nothing was changed", "--override different-data");
+                            6,
+                            CONTRADICTION,
+                            "Nothing was changed",
+                            "backup now",
+                            "--override different-data");
 
             assertThat(Files.readString(record)).isEqualTo(before);
             assertThat(story.run("backup list -o json").out()).isEqualTo(backups);
@@ -108,7 +112,7 @@ class LiveComparisonScenariosTest {
                             .expect(0)
                             .err();
             assertThat(overridden)
-                    .contains(CONTRADICTION)
+                    .contains(CONTRADICTION, "Saved the current state")
                     .doesNotContain("can be restored from backup");
         });
     }

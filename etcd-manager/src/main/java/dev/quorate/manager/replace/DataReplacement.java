@@ -16,6 +16,7 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.manager.state.ClusterState;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.manager.state.LockManager.Role;
+
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;

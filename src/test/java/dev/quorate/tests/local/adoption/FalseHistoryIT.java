@@ -216,7 +216,7 @@ class FalseHistoryIT {
             long last = prod.put("later", "value");
             prod.awaitArchived(last);
             assertThat(text(quorate.succeed("restore", "plan", "-c", "prod", "--latest", decrypt)))
-                    .contains("unconfirmed", "has different data");
+                    .contains("unconfirmed", "its data was not compared");
             etcd.etcdctl("compaction", "--physical", Long.toString(last));
             assertThat(text(quorate.run("backup", "now", "-c", "prod").expect(3)))
                     .contains("the archive differs from a snapshot");

@@ -67,7 +67,8 @@ class EncryptedInPlaceIT {
         Files.move(quorate.stateRoot().resolve("unmounted"), quorate.stateRoot().resolve("store"));
         quorate.succeed("backup", "now", "-c", "dev");
         assertThat(cluster.status().toString()).doesNotContain("has no backup");
-        assertThat(quorate.run("cluster", "status", "dev").out()).contains("any revision from");
+        assertThat(quorate.run("cluster", "status", "dev").out())
+                .contains("snapshot at revision 2000000003");
     }
 
     @Test

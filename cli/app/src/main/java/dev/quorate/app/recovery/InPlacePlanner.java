@@ -60,6 +60,7 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
 import dev.quorate.restore.rebuild.RevisionBump;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

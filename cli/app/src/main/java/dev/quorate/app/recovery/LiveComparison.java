@@ -5,6 +5,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
+import dev.quorate.Subcommand;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.restore.RestorePreview;
 import dev.quorate.backup.format.Agreement;
@@ -125,12 +126,16 @@ record LiveComparison(
             cluster.progress().warning(problem);
             return;
         }
+        // Either side may be wrong: the archive can have a change that etcd has never made.
         throw ErrorCode.UNSAFE.error(
                 problem,
                 "Nothing was changed.",
-                Remedy.check(
-                                "to replace that data anyway, and to keep it as a backup and in"
-                                        + " quarantine, run:")
-                        .then(Remedy.repeat().overriding(SafetyCheck.DIFFERENT_DATA)));
+                Subcommand.BACKUP_NOW
+                        .on(cluster.handle().name())
+                        .comment("saves the cluster's data, and reports how it differs")
+                        .or(
+                                Remedy.repeat()
+                                        .overriding(SafetyCheck.DIFFERENT_DATA)
+                                        .comment("if the backups have the data that you want")));
     }
 }
