@@ -14,7 +14,6 @@ import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.local.gameday.Site;
-
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -139,6 +138,9 @@ final class DataClient extends ForwardingEtcd implements WatchClient {
     public MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException {
         MemberImage member = member(endpoint);
+        if (deployment.hashTimesOut) {
+            throw new EtcdException(Kind.DEADLINE, endpoint + ": HashKV timed out");
+        }
         long at = revision == 0 ? member.keys().revision() : revision;
         if (!readable(endpoint, at, deadline)) {
             throw new EtcdException(Kind.OUT_OF_RANGE, "revision " + at);

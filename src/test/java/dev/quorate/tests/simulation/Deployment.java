@@ -19,7 +19,6 @@ import dev.quorate.tests.local.gameday.GameDay;
 import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.local.gameday.Site;
 import dev.quorate.tests.support.Directories;
-
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -78,6 +77,7 @@ final class Deployment implements Site, AutoCloseable {
 
     boolean authEnabled;
     boolean starved;
+    boolean hashTimesOut;
     boolean restoreToolLosesKey;
     Damage copiedData = (_, _) -> {};
 

@@ -114,12 +114,14 @@ public final class SnapshotBackup {
     /// The result of a backup.
     ///
     /// @param verification the HashKV verification; empty if no member confirmed the snapshot
+    /// @param unconfirmed why there is no verification, if a member has failed to report its HashKV
     /// @param warnings problems that did not prevent the backup
     /// @param corruptSource the error for the first member whose snapshot was corrupt, if another
     ///   member had to be used
     public record Result(
             Manifest manifest,
             Optional<VerificationRecord> verification,
+            Optional<Problem> unconfirmed,
             List<String> warnings,
             Optional<OperatorException> corruptSource) {}
 
@@ -223,7 +225,11 @@ public final class SnapshotBackup {
             recordHistory(stored, file, attempt);
             repository.index().publish(attempt.signer());
             return new Result(
-                    stored.manifest(), verification, attempt.warnings(), download.corruptSource());
+                    stored.manifest(),
+                    verification,
+                    stored.check().unconfirmed(),
+                    attempt.warnings(),
+                    download.corruptSource());
         } finally {
             Files.deleteIfExists(file);
         }
@@ -534,7 +540,8 @@ public final class SnapshotBackup {
                 .recordBackup(cluster, repository, manifest, source.file())
                 .map(Warning::text)
                 .ifPresent(attempt.warnings()::add);
-        return new Result(manifest, verification, attempt.warnings(), Optional.empty());
+        return new Result(
+                manifest, verification, Optional.empty(), attempt.warnings(), Optional.empty());
     }
 
     /// Encodes a CA certificate as in `cluster.json`.

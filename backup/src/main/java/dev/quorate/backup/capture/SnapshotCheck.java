@@ -1,5 +1,6 @@
 package dev.quorate.backup.capture;
 
+import dev.quorate.Problem;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.VerificationEvidence.Sampled;
@@ -34,11 +35,24 @@ final class SnapshotCheck implements SnapshotUploader.Check {
     private Optional<Result> result = Optional.empty();
 
     /// @param confirmation empty if no member has confirmed the snapshot
+    /// @param unanswered the error of each member that reported no HashKV
     record Result(
             SnapshotReport report,
             Optional<Sampled> confirmation,
+            List<String> unanswered,
             HistoryEvidence evidence,
-            Verdict verdict) {}
+            Verdict verdict) {
+        /// Returns the members' errors, if the snapshot lacks a confirmation.
+        Optional<Problem> unconfirmed() {
+            if (confirmation.isPresent() || unanswered.isEmpty()) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    new Problem(
+                            "the backup is not verified against the cluster: "
+                                    + String.join("; ", unanswered)));
+        }
+    }
 
     SnapshotCheck(
             Downloaded snapshot,
@@ -67,11 +81,13 @@ final class SnapshotCheck implements SnapshotUploader.Check {
     }
 
     private Result check() throws IOException, InterruptedException {
-        SnapshotReport report = download.verify(snapshot);
+
         List<Endpoint> members = snapshot.members().stream().map(MemberView::endpoint).toList();
+        SnapshotHashCheck.Responses responses = hashCheck.ask(members, snapshot.revision());
+        SnapshotReport report = download.verify(snapshot);
         try (var file = SnapshotFile.open(snapshot.file())) {
             SnapshotHashCheck.Compared hashes =
-                    hashCheck.compare(file, report, snapshot.source().member(), members);
+                    SnapshotHashCheck.compare(file, report, snapshot.source().member(), responses);
             var fromMembers = new ArrayList<>(corruptionAlarms(view));
             for (String mismatch : hashes.mismatches()) {
                 fromMembers.add(new Suspicion(Suspicion.Cause.MEMBER_MISMATCH, mismatch));
@@ -80,7 +96,11 @@ final class SnapshotCheck implements SnapshotUploader.Check {
             HistoryEvidence evidence =
                     collector.collect(file, report, snapshot.takenAt(), fromMembers);
             return new Result(
-                    report, hashes.evidence(), evidence, ContinuityRules.decide(evidence));
+                    report,
+                    hashes.evidence(),
+                    hashes.unanswered(),
+                    evidence,
+                    ContinuityRules.decide(evidence));
         }
     }
 

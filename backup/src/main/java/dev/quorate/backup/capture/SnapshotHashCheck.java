@@ -9,10 +9,8 @@ import dev.quorate.backup.snapshot.mvcc.HashKv.Hash;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.etcd.MemberHash;
 import dev.quorate.manager.spec.value.MemberId;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -24,10 +22,10 @@ import java.util.Optional;
 /// Compares a snapshot with the HashKV that members report for its revision. HashKV blocks writes
 /// on a member while it runs, so only a few members are queried, followers first.
 final class SnapshotHashCheck {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotHashCheck.class);
+
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
-    /// HashKV takes seconds on a large database.
+    /// The client adds time for the database size.
     private static final Duration HASH_TIMEOUT = Duration.ofSeconds(60);
 
     /// Two members are enough to detect that one is corrupt.
@@ -46,62 +44,68 @@ final class SnapshotHashCheck {
     /// @param evidence empty if no member answered, any member differs, or only the source member
     ///   matches although the cluster has others
     /// @param mismatches a message for each member whose HashKV differs from the snapshot
-    record Compared(Optional<Sampled> evidence, List<String> mismatches) {}
+    /// @param unanswered the error of each member that reported no HashKV
+    record Compared(Optional<Sampled> evidence, List<String> mismatches, List<String> unanswered) {}
+
+    /// The members' responses for one revision.
+    ///
+    /// @param alone whether the cluster has only one healthy member
+    record Responses(List<HashKvSample> samples, List<String> unanswered, boolean alone) {}
+
+    /// Asks the members for their HashKV. Call it right after the download: later, the revision may
+    /// be compacted, and the scratch file may have displaced a local member's database from memory.
+    ///
+    /// @param members the healthy members, followers first
+    Responses ask(List<Endpoint> members, long revision) throws InterruptedException {
+        var samples = new ArrayList<HashKvSample>();
+        var unanswered = new ArrayList<String>();
+        for (Endpoint member : members.stream().limit(MEMBERS_MAX).toList()) {
+            try {
+                samples.add(sample(member, revision));
+            } catch (EtcdException failed) {
+                // The revision was compacted or the member is down. The snapshot is still valid.
+                unanswered.add(String.valueOf(failed.getMessage()));
+            }
+        }
+        return new Responses(samples, unanswered, members.size() == 1);
+    }
 
     /// @param source the member that provided the snapshot
-    /// @param members the healthy members, followers first
-    Compared compare(
-            SnapshotFile file, SnapshotReport report, MemberId source, List<Endpoint> members)
+    static Compared compare(
+            SnapshotFile file, SnapshotReport report, MemberId source, Responses responses)
             throws IOException, InterruptedException {
-        long revision = report.revision();
         var agreed = new ArrayList<HashKvSample>();
         var mismatches = new ArrayList<String>();
-        for (var member : members.stream().limit(MEMBERS_MAX).toList()) {
-            var hashSample = ask(member, revision);
-            if (hashSample.isPresent()
-                    && hashSample.get().compactRevision() == report.compactRevision()
-                    && hashSample.get().hash() == report.hashKv()) {
+        for (HashKvSample sample : responses.samples()) {
+            if (sample.compactRevision() == report.compactRevision()
+                    && sample.hash() == report.hashKv()) {
                 // The structure check has already computed this hash.
-                agreed.add(hashSample.get());
-            } else if (hashSample.isPresent()
-                    && file.hashKv(revision, hashSample.get().compactRevision())
-                            instanceof HashKv.Hash expected) {
-                if (expected.matches(hashSample.get().hash())) {
-                    agreed.add(hashSample.get());
-                } else if (expected.contradicts(hashSample.get().hash())) {
-                    mismatches.add(mismatch(hashSample.get(), expected));
+                agreed.add(sample);
+            } else if (file.hashKv(sample.revision(), sample.compactRevision())
+                    instanceof HashKv.Hash expected) {
+                if (expected.matches(sample.hash())) {
+                    agreed.add(sample);
+                } else if (expected.contradicts(sample.hash())) {
+                    mismatches.add(mismatch(sample, expected));
                 }
             }
         }
-        var confirmed =
-                members.size() == 1
-                        || agreed.stream()
-                                .anyMatch(hashSample -> !hashSample.member().equals(source));
+        boolean confirmed =
+                responses.alone()
+                        || agreed.stream().anyMatch(sample -> !sample.member().equals(source));
         return new Compared(
                 mismatches.isEmpty() && confirmed ? evidence(agreed) : Optional.empty(),
-                List.copyOf(mismatches));
+                List.copyOf(mismatches),
+                responses.unanswered());
     }
 
-    private Optional<HashKvSample> ask(Endpoint member, long revision) throws InterruptedException {
-        try {
-            // A linearizable read ensures that this member has applied the snapshot's revision.
-            etcd.members(member, true, CALL_TIMEOUT);
-            var sample = etcd.hash(member, revision, HASH_TIMEOUT);
-            return Optional.of(
-                    new HashKvSample(
-                            sample.member(),
-                            revision,
-                            sample.compactRevision(),
-                            sample.hash(),
-                            clock.instant()));
-        } catch (EtcdException failed) {
-            // The revision was compacted or the member is down. The snapshot is still valid.
-            LOG.atDebug()
-                    .addKeyValue("member", member)
-                    .setCause(failed)
-                    .log("HashKV request failed");
-            return Optional.empty();
-        }
+    private HashKvSample sample(Endpoint member, long revision)
+            throws EtcdException, InterruptedException {
+        // A linearizable read ensures that this member has applied the snapshot's revision.
+        etcd.members(member, true, CALL_TIMEOUT);
+        MemberHash hash = etcd.hash(member, revision, HASH_TIMEOUT);
+        return new HashKvSample(
+                hash.member(), revision, hash.compactRevision(), hash.hash(), clock.instant());
     }
 
     private static String mismatch(HashKvSample hashSample, Hash expected) {

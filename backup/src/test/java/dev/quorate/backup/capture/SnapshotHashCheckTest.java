@@ -80,11 +80,17 @@ class SnapshotHashCheckTest {
 
     private Optional<Sampled> evidence(List<Endpoint> members, Set<Endpoint> answering)
             throws Exception {
+        return compare(members, answering).evidence();
+    }
+
+    private SnapshotHashCheck.Compared compare(List<Endpoint> members, Set<Endpoint> answering)
+            throws Exception {
         try (var snapshot = SnapshotFile.open(file)) {
             var intact = (SnapshotVerdict.Intact) snapshot.verify(TrailerRule.REQUIRED);
-            return new SnapshotHashCheck(members(answering), InstantSource.system())
-                    .compare(snapshot, intact.report(), id(SOURCE), members)
-                    .evidence();
+            var responses =
+                    new SnapshotHashCheck(members(answering), InstantSource.system())
+                            .ask(members, snapshot.revision());
+            return SnapshotHashCheck.compare(snapshot, intact.report(), id(SOURCE), responses);
         }
     }
 
@@ -92,7 +98,7 @@ class SnapshotHashCheckTest {
     void anotherHashOfAnUnknownVersionIsNeitherEvidenceNorAMismatch() throws Exception {
         assertThat(compareWithOtherData("3.7.0").mismatches()).hasSize(2);
         assertThat(compareWithOtherData("3.99.0"))
-                .isEqualTo(new SnapshotHashCheck.Compared(Optional.empty(), List.of()));
+                .isEqualTo(new SnapshotHashCheck.Compared(Optional.empty(), List.of(), List.of()));
     }
 
     private SnapshotHashCheck.Compared compareWithOtherData(String version) throws Exception {
@@ -105,11 +111,7 @@ class SnapshotHashCheckTest {
                 other.snapshot(
                         SnapshotBuilder.empty()
                                 .record("meta", "storageVersion", SnapshotBuilder.utf8(version))));
-        try (var snapshot = SnapshotFile.open(file)) {
-            var intact = (SnapshotVerdict.Intact) snapshot.verify(TrailerRule.REQUIRED);
-            return new SnapshotHashCheck(members(Set.of(SOURCE, OTHER)), InstantSource.system())
-                    .compare(snapshot, intact.report(), id(SOURCE), List.of(SOURCE, OTHER));
-        }
+        return compare(List.of(SOURCE, OTHER), Set.of(SOURCE, OTHER));
     }
 
     @Test

@@ -20,8 +20,7 @@ import java.util.Set;
 
 /// Executes the steps that need only etcd's API, and no host or binaries.
 public record DatabaseMaintainer(ClusterSpec spec, Etcd etcd) implements StepRunner {
-    /// etcd responds only when it has finished, which takes minutes for a large database on a slow
-    /// disk.
+    /// etcd responds only when it has finished. The client adds time for the database size.
     private static final Duration DEADLINE = Duration.ofMinutes(30);
 
     /// @throws OperatorException if a request fails. It is not retried, because each attempt blocks

@@ -39,6 +39,7 @@ public interface Etcd extends AutoCloseable {
     /// @param revision at least 1, so that the hashes of several members can be compared; or 0 for
     ///   the latest revision of a cluster without writes, because etcd before 3.4.27 and 3.5.10
     ///   cannot hash at the compact revision
+    /// @param deadline for an empty database; the client adds time for the member's database size
     MemberHash hash(Endpoint endpoint, long revision, Duration deadline)
             throws EtcdException, InterruptedException;
 
@@ -51,6 +52,8 @@ public interface Etcd extends AutoCloseable {
 
     /// Sends a maintenance request and waits until the member has finished it. Repeating a request
     /// is harmless.
+    ///
+    /// @param deadline for an empty database, as for [#hash]
     void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
             throws EtcdException, InterruptedException;
 

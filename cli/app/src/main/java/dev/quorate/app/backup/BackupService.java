@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
+import dev.quorate.Problem;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.Warning;
@@ -132,6 +133,7 @@ public final class BackupService {
                     .flatMap(CurrentLineage::unverified)
                     .filter(last -> last.at().equals(captured.manifest().takenAt()))
                     .ifPresent(last -> caveats.add(last.message()));
+            captured.unconfirmed().map(Problem::text).ifPresent(caveats::add);
             warnings.addAll(captured.warnings());
             if (configured && !awaitComparison(cluster, captured.manifest())) {
                 caveats.add("the daemon has not compared this backup with the archive yet");

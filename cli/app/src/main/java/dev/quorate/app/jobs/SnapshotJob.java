@@ -1,5 +1,6 @@
 package dev.quorate.app.jobs;
 
+import dev.quorate.Problem;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
@@ -20,6 +21,7 @@ import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Takes a snapshot, as `backup now` does.
 record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
@@ -75,7 +77,9 @@ record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
                                 manifest.id(),
                                 manifest.revision(),
                                 Text.size(manifest.stored().bytes()),
-                                captured.warnings().stream()
+                                Stream.concat(
+                                                captured.warnings().stream(),
+                                                captured.unconfirmed().map(Problem::text).stream())
                                         .map("; warning: "::concat)
                                         .collect(Collectors.joining())));
     }

@@ -16,7 +16,8 @@ import java.util.Optional;
 /// Tests the results of scheduled snapshots, whose warnings no user sees on a terminal.
 class SnapshotJobTest {
     private static Result skippingMember(String why, Optional<OperatorException> damaged) {
-        return new Result(DrillServiceTest.BASE, Optional.empty(), List.of(why), damaged);
+        return new Result(
+                DrillServiceTest.BASE, Optional.empty(), Optional.empty(), List.of(why), damaged);
     }
 
     @Test

@@ -25,6 +25,8 @@ import dev.quorate.manager.etcd.proto.MemberPromoteRequest;
 import dev.quorate.manager.etcd.proto.MemberRemoveRequest;
 import dev.quorate.manager.etcd.proto.MoveLeaderRequest;
 import dev.quorate.manager.etcd.proto.RangeRequest;
+import dev.quorate.manager.etcd.proto.StatusRequest;
+import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -43,6 +45,11 @@ import java.util.concurrent.TimeUnit;
 /// Implements [Etcd] over gRPC, with one connection per endpoint. Calls do not wait for a member to
 /// become ready, and are repeated only after a login.
 public final class GrpcEtcd implements Etcd {
+    /// The time that etcd may take to walk through one GiB of its database. bbolt turns read-ahead
+    /// off (`bolt_unix.go`, MADV_RANDOM), so each page that is not cached is one read from the
+    /// disk. This allows about 1 ms for each, as on a network volume. A cached GiB takes 1.5s.
+    private static final Duration SCAN_PER_GIB = Duration.ofMinutes(5);
+
     private final ChannelPool channels;
     private final ClientCredentials credentials;
 
@@ -170,23 +177,46 @@ public final class GrpcEtcd implements Etcd {
             throw new IllegalArgumentException("invalid HashKV revision: " + revision);
         }
         var request = HashKVRequest.newBuilder().setRevision(revision).build();
+        // etcd rejects a future revision before it reads any data.
+        boolean future = revision == Long.MAX_VALUE;
+        Connection connection = channels.to(endpoint);
+        Duration limit = deadline;
         try {
+            if (!future) {
+                limit = withScanTime(connection, deadline);
+            }
             var response =
-                    channels.to(endpoint)
-                            .call(MaintenanceGrpc.getHashKVMethod(), request, within(deadline));
+                    connection.call(MaintenanceGrpc.getHashKVMethod(), request, within(limit));
             return ResponseMapper.hash(response, revision);
         } catch (StatusException e) {
-            String call = revision == Long.MAX_VALUE ? "HashKV" : "HashKV at revision " + revision;
-            throw GrpcFailures.of(endpoint, call, deadline, e);
+            String call = future ? "HashKV" : "HashKV at revision " + revision;
+            throw GrpcFailures.of(endpoint, call, limit, e);
         }
+    }
+
+    /// Extends a deadline by the time that the member may take to read its whole database. The
+    /// keep-alive still ends a call to a dead or frozen member within seconds.
+    private static Duration withScanTime(Connection connection, Duration deadline)
+            throws StatusException, InterruptedException {
+        StatusResponse status =
+                connection.call(
+                        MaintenanceGrpc.getStatusMethod(),
+                        StatusRequest.getDefaultInstance(),
+                        within(deadline));
+        long mebibytes = status.getDbSize() >> 20;
+        return deadline.plus(SCAN_PER_GIB.multipliedBy(mebibytes).dividedBy(1024));
     }
 
     @Override
     public void maintain(Endpoint endpoint, Maintenance request, Duration deadline)
             throws EtcdException, InterruptedException {
         var connection = channels.to(endpoint);
-        var options = within(deadline);
+        Duration limit = deadline;
         try {
+            if (!(request instanceof Maintenance.DisarmNoSpace)) {
+                limit = withScanTime(connection, deadline);
+            }
+            var options = within(limit);
             switch (request) {
                 case Maintenance.Compact(var revision) ->
                         connection.call(
@@ -216,7 +246,7 @@ public final class GrpcEtcd implements Etcd {
             // compactBarrier).
             if (!GrpcFailures.errorText(e.getStatus())
                     .endsWith("required revision has been compacted")) {
-                throw GrpcFailures.of(endpoint, "maintenance request", deadline, e);
+                throw GrpcFailures.of(endpoint, "maintenance request", limit, e);
             }
         }
     }
