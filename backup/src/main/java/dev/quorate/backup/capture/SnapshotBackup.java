@@ -74,7 +74,8 @@ import java.util.OptionalLong;
 ///    what the state and the store have of the cluster's history ([EvidenceCollector]).
 /// 3. Require scratch space and usable recipients. Record the cluster and its lineage in the store,
 ///    and update the escrow. A minority of the members never replaces the recorded membership.
-/// 4. Download a snapshot to a scratch file. If a member provides no intact one, try the next.
+/// 4. Download a snapshot to a scratch file, and hash it on the way. If a member provides no intact
+///    one, try the next.
 /// 5. Upload the file while [SnapshotCheck] checks it and [ContinuityRules] decides its lineage.
 /// 6. Record the verdict in the [HistoryLedger]. If the snapshot belongs to another lineage, upload
 ///    it again there.

@@ -9,9 +9,9 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
+import dev.quorate.backup.snapshot.StreamDigest;
 import dev.quorate.backup.snapshot.bolt.Corruption;
 import dev.quorate.backup.snapshot.bolt.SnapshotException;
-import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.etcd.Etcd;
@@ -69,6 +69,7 @@ final class SnapshotDownload {
 
     /// A downloaded snapshot that is not verified yet.
     ///
+    /// @param digest has received the same bytes as the file
     /// @param etcdVersion the version of the source member
     /// @param takenAt the time just after the linearizable read, truncated to milliseconds
     /// @param revision the snapshot's revision, not yet verified
@@ -76,6 +77,7 @@ final class SnapshotDownload {
     ///   corrupt
     record Downloaded(
             Path file,
+            StreamDigest digest,
             Source source,
             String etcdVersion,
             Instant takenAt,
@@ -158,16 +160,17 @@ final class SnapshotDownload {
         var ownerOnly =
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
         Files.createFile(file, ownerOnly);
+        var digest = new StreamDigest();
         try (var out =
                 new BufferedOutputStream(
                         DiskReserve.output(file, StandardOpenOption.TRUNCATE_EXISTING),
                         BUFFER_BYTES)) {
-            etcd.snapshot(endpoint, new ProgressOutput(out, listener), IDLE_DEADLINE);
+            etcd.snapshot(endpoint, new ObservedOutput(out, digest, listener), IDLE_DEADLINE);
             out.flush();
         }
         var source = new Source(member.member().label(), status.member(), status.revision());
         return new Downloaded(
-                file, source, status.version(), takenAt, revision(file, source), members);
+                file, digest, source, status.version(), takenAt, revision(file, source), members);
     }
 
     private long revision(Path file, Source source) throws IOException {
@@ -187,7 +190,7 @@ final class SnapshotDownload {
         }
         var source = downloaded.source();
         try (var snapshot = SnapshotFile.open(downloaded.file())) {
-            return switch (snapshot.verify(TrailerRule.REQUIRED)) {
+            return switch (snapshot.verifyReceived(downloaded.digest())) {
                 case SnapshotVerdict.Corrupt(var findings) ->
                         throw rejected(source, findings.getFirst());
                 case SnapshotVerdict.Intact(var report) -> {
@@ -238,17 +241,26 @@ final class SnapshotDownload {
         };
     }
 
-    private static final class ProgressOutput extends FilterOutputStream {
+    /// Hashes the stream and reports its progress.
+    private static final class ObservedOutput extends FilterOutputStream {
+        private final StreamDigest digest;
         private final TransferListener listener;
 
-        ProgressOutput(OutputStream sink, TransferListener listener) {
+        ObservedOutput(OutputStream sink, StreamDigest digest, TransferListener listener) {
             super(sink);
+            this.digest = digest;
             this.listener = listener;
+        }
+
+        @Override
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
         }
 
         @Override
         public void write(byte[] buffer, int offset, int length) throws IOException {
             out.write(buffer, offset, length);
+            digest.write(buffer, offset, length);
             listener.transferred(length);
         }
     }

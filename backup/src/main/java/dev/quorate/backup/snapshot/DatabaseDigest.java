@@ -6,7 +6,6 @@ import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.PageLayout;
 import dev.quorate.io.Sha256;
-
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -103,7 +102,7 @@ final class DatabaseDigest implements Callable<DatabaseDigest.Result> {
         return bytes.copy(offset, PageLayout.TRAILER_BYTES);
     }
 
-    private static MessageDigest copyOf(MessageDigest digest) {
+    static MessageDigest copyOf(MessageDigest digest) {
         try {
             return (MessageDigest) digest.clone();
         } catch (CloneNotSupportedException e) {

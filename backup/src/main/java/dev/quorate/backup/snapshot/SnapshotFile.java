@@ -16,7 +16,6 @@ import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.backup.snapshot.mvcc.HashKvReader;
 import dev.quorate.backup.snapshot.mvcc.KeyIndex;
 import dev.quorate.manager.spec.value.EtcdVersion;
-
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
@@ -105,6 +104,19 @@ public final class SnapshotFile implements AutoCloseable {
         } catch (InternalError e) {
             throw FileBytes.truncated(e);
         }
+    }
+
+    /// Like [#verify], for a file that must have a trailer and was hashed while it was written. The
+    /// report has the checksums of the stream, so a reader of the file must compare
+    /// [SnapshotReport#snapshotCrc32c].
+    public SnapshotVerdict verifyReceived(StreamDigest received)
+            throws IOException, InterruptedException {
+        Optional<DatabaseDigest.Result> intact = received.ofIntact(container.databaseBytes());
+        if (intact.isEmpty()) {
+            // Hashing the file finds out what is wrong with it.
+            return verify(TrailerRule.REQUIRED);
+        }
+        return verify(TrailerRule.REQUIRED, intact::get);
     }
 
     private SnapshotVerdict verify(TrailerRule rule, Callable<DatabaseDigest.Result> checksums)
