@@ -4,6 +4,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Warning;
+import dev.quorate.backup.capture.BackupTimes.Phase;
 import dev.quorate.backup.capture.SnapshotDownload.Downloaded;
 import dev.quorate.backup.catalog.Catalog.Unreadable;
 import dev.quorate.backup.catalog.ClusterManifest;
@@ -124,7 +125,8 @@ public final class SnapshotBackup {
             Optional<VerificationRecord> verification,
             Optional<Problem> unconfirmed,
             List<String> warnings,
-            Optional<OperatorException> corruptSource) {}
+            Optional<OperatorException> corruptSource,
+            BackupTimes times) {}
 
     /// The verified file that the members of a new lineage were restored from.
     ///
@@ -163,6 +165,7 @@ public final class SnapshotBackup {
             List<MemberView> candidates,
             HistoryLedger ledger,
             EvidenceCollector history,
+            BackupTimes times,
             List<String> warnings) {
 
         /// Returns the lineage that this manager has written to so far.
@@ -182,8 +185,9 @@ public final class SnapshotBackup {
     /// @param store the store address, for the record of the latest backup
     public Result run(HeldLock lock, StoreAddress store) throws IOException, InterruptedException {
         Instant begun = clock.instant();
+        var times = new BackupTimes(cluster.clock());
         requireOwnStore(store);
-        Attempt attempt = observe(lock, store, begun);
+        Attempt attempt = observe(lock, store, begun, times);
 
         ScratchDirectory scratch = scratchWithSpaceFor(attempt.view());
         Optional<OperatorException> onlyAdds =
@@ -195,6 +199,8 @@ public final class SnapshotBackup {
         } else if (onlyAdds.get().code() != ErrorCode.RESTORE_ONLY) {
             attempt.warnings().add(onlyAdds.get().problem());
         }
+
+        times.ended(Phase.PREPARE);
 
         if (installed.isPresent() && lineageHasNoBackup(attempt)) {
             return storeInstalled(installed.get(), recipients, attempt);
@@ -225,12 +231,14 @@ public final class SnapshotBackup {
                     attempt);
             recordHistory(stored, file, attempt);
             repository.index().publish(attempt.signer());
+            times.ended(Phase.RECORD);
             return new Result(
                     stored.manifest(),
                     verification,
                     stored.check().unconfirmed(),
                     attempt.warnings(),
-                    download.corruptSource());
+                    download.corruptSource(),
+                    times);
         } finally {
             Files.deleteIfExists(file);
         }
@@ -242,7 +250,7 @@ public final class SnapshotBackup {
         repository.requireOwner(cluster.record().uid(), cluster.pki().signer().verifyingKey());
     }
 
-    private Attempt observe(HeldLock lock, StoreAddress store, Instant begun)
+    private Attempt observe(HeldLock lock, StoreAddress store, Instant begun, BackupTimes times)
             throws IOException, InterruptedException {
         SigningKey signer = cluster.pki().signer();
         ClusterView view = cluster.observe(OBSERVE_DEADLINE);
@@ -272,6 +280,7 @@ public final class SnapshotBackup {
                 candidates,
                 ledger,
                 history,
+                times,
                 new ArrayList<>());
     }
 
@@ -363,6 +372,7 @@ public final class SnapshotBackup {
             AgeRecipients recipients,
             Attempt attempt)
             throws IOException, InterruptedException {
+        attempt.times().ended(Phase.DOWNLOAD);
         var check =
                 new SnapshotCheck(
                         snapshot,
@@ -404,7 +414,17 @@ public final class SnapshotBackup {
             uploader.discard(upload);
             upload = uploader.upload(snapshot.file(), draft.movedTo(placed.lineage()));
         }
-        return new Stored(uploader.commit(upload), checked, placed.mismatch());
+        return new Stored(commit(uploader, upload, attempt), checked, placed.mismatch());
+    }
+
+    /// Reads a finished upload back, and writes its manifest (step 7).
+    private static Manifest commit(
+            SnapshotUploader uploader, SnapshotUploader.Upload upload, Attempt attempt)
+            throws IOException, InterruptedException {
+        attempt.times().ended(Phase.UPLOAD);
+        Manifest manifest = uploader.commit(upload);
+        attempt.times().ended(Phase.READ_BACK);
+        return manifest;
     }
 
     private Context uploadContext(Attempt attempt) {
@@ -522,8 +542,8 @@ public final class SnapshotBackup {
                         source.started().truncatedTo(ChronoUnit.MILLIS),
                         recipients,
                         () -> new Checked(report, List.of()));
-        Manifest manifest =
-                repository.publish(source.file(), draft, attempt.signer(), uploadContext(attempt));
+        SnapshotUploader uploader = repository.uploader(attempt.signer(), uploadContext(attempt));
+        Manifest manifest = commit(uploader, uploader.upload(source.file(), draft), attempt);
 
         var confirmation =
                 new Sampled(
@@ -541,8 +561,14 @@ public final class SnapshotBackup {
                 .recordBackup(cluster, repository, manifest, source.file())
                 .map(Warning::text)
                 .ifPresent(attempt.warnings()::add);
+        attempt.times().ended(Phase.RECORD);
         return new Result(
-                manifest, verification, Optional.empty(), attempt.warnings(), Optional.empty());
+                manifest,
+                verification,
+                Optional.empty(),
+                attempt.warnings(),
+                Optional.empty(),
+                attempt.times());
     }
 
     /// Encodes a CA certificate as in `cluster.json`.

@@ -46,7 +46,9 @@ public final class BackupNowCommand extends RepositoryCommand {
             created.caveats().forEach(terminal::warning);
             backup.suspicions().forEach(text -> terminal.warning("the backup is suspect: " + text));
             terminal.print(
-                    backup, output.format, _ -> BackupView.summary(backup).forEach(terminal::data));
+                    backup,
+                    output.format,
+                    _ -> BackupView.summary(backup, created.times()).forEach(terminal::data));
             var suspect = backup.source().suspect();
             if (suspect) {
                 suggestOlderBackup(service, scope.name());

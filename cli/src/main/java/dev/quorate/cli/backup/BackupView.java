@@ -2,6 +2,7 @@ package dev.quorate.cli.backup;
 
 import dev.quorate.Text;
 import dev.quorate.app.backup.BackupInfo;
+import dev.quorate.backup.capture.BackupTimes;
 import dev.quorate.backup.catalog.VerificationEvidence;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.spec.value.MemberId;
@@ -14,6 +15,9 @@ import java.util.stream.Collectors;
 
 /// Formats backups as text.
 public final class BackupView {
+    /// A smaller backup takes a few seconds, so its phases are of no interest.
+    private static final long TIMED_BYTES_MIN = 100L << 20;
+
     private BackupView() {}
 
     static Table table(List<BackupInfo> backups, boolean wide, Instant now) {
@@ -81,7 +85,7 @@ public final class BackupView {
     }
 
     /// Returns the result lines for a new backup.
-    static List<String> summary(BackupInfo backup) {
+    static List<String> summary(BackupInfo backup, BackupTimes times) {
         var verified =
                 switch (backup.source().level()) {
                     case CORRUPT -> "FAILED verification";
@@ -90,19 +94,25 @@ public final class BackupView {
                     case HASHKV -> "verified against the cluster";
                     case RESTORED -> "verified by a restore";
                 };
-        return List.of(
+        var lines = new ArrayList<String>();
+        lines.add(
                 "Backup %s created: revision %d, %s"
                         .formatted(
                                 backup.id(),
                                 backup.origin().revision(),
-                                Text.count(backup.contents().keys(), "key")),
+                                Text.count(backup.contents().keys(), "key")));
+        lines.add(
                 "  %s (%s compressed%s), %s"
                         .formatted(
                                 Text.size(backup.contents().rawBytes()),
                                 Text.size(backup.contents().storedBytes()),
                                 backup.encryption().isPresent() ? " and encrypted" : "",
-                                verified),
-                "  " + backup.location());
+                                verified));
+        lines.add("  " + backup.location());
+        if (backup.contents().rawBytes() >= TIMED_BYTES_MIN) {
+            lines.add("Total time: " + times.text());
+        }
+        return lines;
     }
 
     /// Returns all metadata of a backup, one field per line.

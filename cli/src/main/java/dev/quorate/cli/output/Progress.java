@@ -9,10 +9,11 @@ import java.io.PrintWriter;
 import java.time.Duration;
 
 /// Shows the progress of a transfer on standard error after it has run for two seconds. Draws a bar
-/// on a terminal, and otherwise prints one line for each transfer.
+/// on a terminal, and otherwise prints one line for each transfer, and another every 30 seconds.
 public final class Progress implements ProgressListener.Transfer {
     private static final long LINE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long BAR_NANOS = Duration.ofMillis(200).toNanos();
+    private static final long REPEAT_NANOS = Duration.ofSeconds(30).toNanos();
     private static final int BAR_CELLS = 30;
     private static final String ERASE_LINE = "\r\033[K";
 
@@ -25,6 +26,7 @@ public final class Progress implements ProgressListener.Transfer {
     private long done;
     private long begunAt;
     private long shownAt;
+    private long printedAt;
     private boolean drawn;
     private boolean announced;
 
@@ -43,6 +45,10 @@ public final class Progress implements ProgressListener.Transfer {
 
     @Override
     public void started(String next, long bytes) {
+        if (drawn && !next.equals(label)) {
+            // A phase that transfers nothing has no later chance to replace the previous bar.
+            shownAt = clock.nanos() - BAR_NANOS;
+        }
         announced = announced && next.equals(label);
         label = next;
         total = bytes;
@@ -91,6 +97,10 @@ public final class Progress implements ProgressListener.Transfer {
         } else if (!announced) {
             err.println("  … " + label + (total > 0 ? " (%s)".formatted(Text.size(total)) : ""));
             announced = true;
+            printedAt = now;
+        } else if (now - printedAt >= REPEAT_NANOS) {
+            err.println("  … " + line(now));
+            printedAt = now;
         }
         err.flush();
     }

@@ -47,6 +47,35 @@ class ProgressTest {
     }
 
     @Test
+    void repeatsTheProgressOfALongTransferWithoutATerminal() {
+        try (var progress = progress(false)) {
+            progress.started("storing", 100 * MIB);
+            for (int second = 1; second <= 70; second++) {
+                millisPass(1000);
+                progress.transferred(MIB);
+            }
+        }
+
+        assertThat(err.toString().lines())
+                .containsExactly(
+                        "  … storing (100 MiB)",
+                        "  … storing: 32% of 100 MiB, 1 MiB/s",
+                        "  … storing: 62% of 100 MiB, 1 MiB/s");
+    }
+
+    @Test
+    void replacesTheBarAsSoonAsTheNextPhaseStarts() {
+        try (var progress = progress(true)) {
+            progress.started("uploading", 10 * MIB);
+            millisPass(2000);
+            progress.transferred(10 * MIB);
+            progress.started("checking", 0);
+
+            assertThat(err.toString()).endsWith("checking");
+        }
+    }
+
+    @Test
     void drawsAndErasesABarOnATerminal() {
         try (var progress = progress(true)) {
             progress.started("storing", 10 * MIB);

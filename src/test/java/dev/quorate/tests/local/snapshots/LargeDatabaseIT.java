@@ -118,6 +118,17 @@ class LargeDatabaseIT {
         }
     }
 
+    @Test
+    void reportsThePhasesOfALargeBackup() throws Exception {
+        var run = timed("configured", new String[] {"backup", "now", "-c", "large"});
+
+        assertThat(run.out())
+                .contains("verified against the cluster")
+                .containsPattern(
+                        "Total time: .+ \\(prepare .+, download .+, check and upload .+, read back"
+                                + " .+, record .+\\)");
+    }
+
     /// The restore rebuilds the file. At 2 GiB, its offsets do not fit in a 32-bit integer.
     @Test
     void restoresToFileThatEtcdutlAccepts() throws Exception {

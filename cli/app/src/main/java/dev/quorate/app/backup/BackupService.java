@@ -15,6 +15,7 @@ import dev.quorate.app.BuildVersion;
 import dev.quorate.app.Caller;
 import dev.quorate.app.Clusters;
 import dev.quorate.app.ProgressListener;
+import dev.quorate.backup.capture.BackupTimes;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BranchChoice;
@@ -71,7 +72,10 @@ public final class BackupService {
     /// @param warnings problems that occurred while this backup was taken
     /// @param caveats limitations of the store and of the checks, which are no fault of this backup
     public record Created(
-            @JsonValue BackupInfo backup, List<String> warnings, List<String> caveats) {}
+            @JsonValue BackupInfo backup,
+            List<String> warnings,
+            List<String> caveats,
+            BackupTimes times) {}
 
     /// A backup with its contents, which are empty if the snapshot was not read.
     public record Details(@JsonUnwrapped BackupInfo backup, Optional<BackupContents> contents) {}
@@ -142,7 +146,7 @@ public final class BackupService {
                     .map(Warning::text)
                     .filter(text -> !warnings.contains(text))
                     .ifPresent(warnings::add);
-            return new Created(BackupInfo.of(backup, scope), warnings, caveats);
+            return new Created(BackupInfo.of(backup, scope), warnings, caveats, captured.times());
         }
     }
 

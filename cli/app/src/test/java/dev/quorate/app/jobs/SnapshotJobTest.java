@@ -3,9 +3,11 @@ package dev.quorate.app.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.quorate.ErrorCode;
+import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
 import dev.quorate.app.drill.DrillServiceTest;
+import dev.quorate.backup.capture.BackupTimes;
 import dev.quorate.backup.capture.SnapshotBackup.Result;
 
 import org.junit.jupiter.api.Test;
@@ -17,7 +19,12 @@ import java.util.Optional;
 class SnapshotJobTest {
     private static Result skippingMember(String why, Optional<OperatorException> damaged) {
         return new Result(
-                DrillServiceTest.BASE, Optional.empty(), Optional.empty(), List.of(why), damaged);
+                DrillServiceTest.BASE,
+                Optional.empty(),
+                Optional.empty(),
+                List.of(why),
+                damaged,
+                new BackupTimes(MonotonicClock.SYSTEM));
     }
 
     @Test
