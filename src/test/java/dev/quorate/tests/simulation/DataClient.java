@@ -14,6 +14,7 @@ import dev.quorate.manager.simulation.MemberImage;
 import dev.quorate.manager.simulation.ModelSite;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.tests.local.gameday.Site;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

@@ -19,6 +19,7 @@ import dev.quorate.tests.local.gameday.GameDay;
 import dev.quorate.tests.local.gameday.Scenario;
 import dev.quorate.tests.local.gameday.Site;
 import dev.quorate.tests.support.Directories;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -6,6 +6,7 @@ import dev.quorate.backup.snapshot.bolt.Corruption.Kind;
 import dev.quorate.backup.snapshot.bolt.FileBytes;
 import dev.quorate.backup.snapshot.bolt.PageLayout;
 import dev.quorate.io.Sha256;
+
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -16,6 +16,7 @@ import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.backup.snapshot.mvcc.HashKvReader;
 import dev.quorate.backup.snapshot.mvcc.KeyIndex;
 import dev.quorate.manager.spec.value.EtcdVersion;
+
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
