@@ -46,7 +46,7 @@ try() {
 }
 
 member /run/upload new
-tar -czf /run/upload.tar.gz -C /run/upload member
+(echo gzip && tar -cz -C /run/upload member) >/run/upload.tar.gz
 SUMS=$(cd /run/upload && sha256sum member/*/*)
 : >/run/followed
 reset

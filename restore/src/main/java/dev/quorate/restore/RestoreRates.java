@@ -31,8 +31,8 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     private static final String START = "start";
     private static final String VERIFY = "verify";
 
-    /// For all uploads together, which share this machine's link and processors.
-    private static final PhaseRate UPLOAD = PhaseRate.guess(0, 40 * MEGABYTE);
+    /// For all uploads together, which share this machine's link of 1 Gbit/s.
+    private static final PhaseRate UPLOAD = PhaseRate.guess(0, 100 * MEGABYTE);
 
     private static final Map<String, PhaseRate> DEFAULTS =
             Map.of(
@@ -124,6 +124,23 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
     /// @param store the address of the backup store
     /// @param members 0 for a restore to a file
     public Estimate estimate(RestoreChain chain, String store, int members) {
+        return estimate(chain, store, members, copiesForNewCluster(members));
+    }
+
+    /// Like [#estimate(RestoreChain, String, int)], without the uploads. The rebuilt file is kept,
+    /// so each local member needs a copy. The members on other machines share one.
+    ///
+    /// @param uploads the number of members on other machines
+    public Estimate estimateInPlace(RestoreChain chain, String store, int members, long uploads) {
+        return estimate(chain, store, members, members - uploads + Math.min(uploads, 1));
+    }
+
+    /// The rebuilt file becomes the database of the first member.
+    private static long copiesForNewCluster(int members) {
+        return members - 1L;
+    }
+
+    private Estimate estimate(RestoreChain chain, String store, int members, long copies) {
         long raw = chain.rawBytes();
         var fetch = rate(FETCH, store);
         var rebuild = rate(REBUILD, "");
@@ -141,14 +158,15 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
         var install = rate(INSTALL, "");
         var start = rate(START, "");
         var verify = rate(VERIFY, "");
+        // A drill of one member copies nothing, so that rate may be the default.
         return new Estimate(
                 new Phases(
                         fetch.estimate(chain.storedBytes()),
                         rebuild.estimate(raw),
-                        install.estimate(raw).multipliedBy(members),
+                        install.estimate(copies * raw),
                         start.estimate(raw).multipliedBy(startFactor(members)),
                         verify.estimate(raw)),
-                !known || !install.measured(raw) || !start.measured(raw) || !verify.measured(raw));
+                !known || !start.measured(raw) || !verify.measured(raw));
     }
 
     /// Returns the expected time to send the data to members on other machines. A drill cannot
@@ -164,7 +182,9 @@ public record RestoreRates(int format, Map<String, PhaseRate> phases) {
         learned.put(FETCH + store, rate(FETCH, store).learn(chain.storedBytes(), took.fetch()));
         learned.put(REBUILD, rate(REBUILD, "").learn(raw, took.rebuild()));
         if (members > 0) {
-            learned.put(INSTALL, rate(INSTALL, "").learn(raw, took.install().dividedBy(members)));
+            learned.put(
+                    INSTALL,
+                    rate(INSTALL, "").learn(copiesForNewCluster(members) * raw, took.install()));
             learned.put(
                     START,
                     rate(START, "").learn(raw, took.start().dividedBy(startFactor(members))));

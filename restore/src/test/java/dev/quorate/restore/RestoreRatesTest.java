@@ -51,17 +51,29 @@ class RestoreRatesTest {
         Phases three = rates.estimate(route(), STORE, 3).phases();
 
         assertThat(three.rebuild()).isEqualTo(TOOK.rebuild());
-        assertThat(three.install()).isEqualTo(Duration.ofMillis(2700));
+        assertThat(three.install()).isEqualTo(TOOK.install());
         assertThat(three.start()).isEqualTo(Duration.ofSeconds(4));
     }
 
     @Test
-    void estimatesUploadsAtFortyMegabytesPerSecond() throws Exception {
+    void estimatesUploadsAtOneHundredMegabytesPerSecond() throws Exception {
         RestoreChain chain = route();
 
         assertThat(RestoreRates.upload(chain, 0)).isZero();
-        assertThat(RestoreRates.upload(chain, 40_000))
+        assertThat(RestoreRates.upload(chain, 100_000))
                 .isEqualTo(Duration.ofMillis(chain.rawBytes()));
+    }
+
+    @Test
+    void countsOneCopyForEachLocalMemberAndOneForAllUploads() throws Exception {
+        RestoreChain chain = route();
+        var secondPerCopy = new PhaseRate(0, chain.rawBytes(), 0, 1);
+        var rates = new RestoreRates(1, Map.of("install", secondPerCopy));
+
+        assertThat(rates.estimate(chain, STORE, 1).phases().install()).isZero();
+        assertThat(rates.estimate(chain, STORE, 3).phases().install()).hasSeconds(2);
+        assertThat(rates.estimateInPlace(chain, STORE, 3, 0).phases().install()).hasSeconds(3);
+        assertThat(rates.estimateInPlace(chain, STORE, 3, 3).phases().install()).hasSeconds(1);
     }
 
     /// A failing disk must not block a restore.

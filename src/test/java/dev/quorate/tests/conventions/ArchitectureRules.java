@@ -101,7 +101,7 @@ final class ArchitectureRules {
                             "org.apache.commons.compress",
                             List.of(
                                     "manager.release.install",
-                                    "manager.host.ssh",
+                                    "manager.host",
                                     "backup.repository",
                                     "backup.foreign")),
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),

@@ -4,6 +4,8 @@ import dev.quorate.Subcommand;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
+import dev.quorate.manager.host.PackedFile;
+import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.plan.model.Intent.Placement;
 import dev.quorate.manager.spec.HostSpec;
@@ -62,15 +64,17 @@ public final class StagedMembers implements RestoredData {
             prepared.put(members.get(i).member(), directories.get(i));
         }
         long bytes = DataFiles.list(directories.getFirst().resolve("member")).bytes();
-        new Uploads(fanOut, this::requireSpace, bytes)
-                .run(
-                        members,
-                        member ->
-                                hosts.stageData(
-                                        host(member),
-                                        directories
-                                                .get(members.indexOf(member))
-                                                .resolve("member")));
+        try (var database = PackedFile.shared()) {
+            new Uploads(fanOut, this::requireSpace, bytes)
+                    .run(
+                            members,
+                            member ->
+                                    hosts.stageData(
+                                            host(member),
+                                            Upload.ofMember(
+                                                    directories.get(members.indexOf(member)),
+                                                    database)));
+        }
     }
 
     /// Fails if a server lacks the space for the staged data. The data of a local member is already

@@ -138,7 +138,7 @@ public interface Host {
 
     /// Transfers restored data while the old member still runs, so that a later [#installData] with
     /// the same path only renames it.
-    default void stageData(HostSpec host, Path preparedMember) throws IOException {}
+    default void stageData(HostSpec host, Upload preparedMember) throws IOException {}
 
     /// Deletes the data that [#stageData] has transferred, if it was not installed.
     default void discardStaged(HostSpec host) throws IOException {}

@@ -114,7 +114,7 @@ public record RoutedHosts(Hosts local, Hosts servers) implements Hosts {
     }
 
     @Override
-    public void stageData(HostSpec host, Path preparedMember) throws IOException {
+    public void stageData(HostSpec host, Upload preparedMember) throws IOException {
         of(host).stageData(host, preparedMember);
     }
 

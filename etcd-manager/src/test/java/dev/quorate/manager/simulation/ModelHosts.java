@@ -11,6 +11,7 @@ import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.MemberRecord.State;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.RecordReading;
+import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.HostPath;
 
@@ -244,7 +245,7 @@ class ModelHosts implements TestHostAccess {
     }
 
     @Override
-    public void stageData(HostSpec host, Path preparedMember) throws IOException {
+    public void stageData(HostSpec host, Upload preparedMember) throws IOException {
         var _ = effect("stage data on " + host.name(), host, machine -> machine);
     }
 

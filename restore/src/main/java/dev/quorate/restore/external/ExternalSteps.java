@@ -18,6 +18,8 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.JournalSummary;
 import dev.quorate.manager.control.ManagedDriver;
+import dev.quorate.manager.host.PackedFile;
+import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.FanOut;
 import dev.quorate.manager.observe.MemberView;
@@ -148,7 +150,7 @@ public final class ExternalSteps {
 
     /// Uploads the `member` directory of one member.
     public interface Uploader {
-        void upload(Placement member, Path directory) throws IOException, InterruptedException;
+        void upload(Placement member, Upload directory) throws IOException, InterruptedException;
     }
 
     /// Creates the data of the members on this machine, uploads it, and deletes it here.
@@ -161,7 +163,7 @@ public final class ExternalSteps {
             throws IOException, InterruptedException {
         // This name lets the next command delete the directory of a killed one.
         Path work = ScratchDirectory.at(cluster.state().scratch()).newFile();
-        try {
+        try (var database = PackedFile.shared()) {
             List<RestoredData.Target> targets =
                     members.stream()
                             .map(member ->
@@ -175,8 +177,9 @@ public final class ExternalSteps {
                             member ->
                                     uploader.upload(
                                             member,
-                                            prepared.get(members.indexOf(member))
-                                                    .resolve("member")));
+                                            Upload.ofMember(
+                                                    prepared.get(members.indexOf(member)),
+                                                    database)));
         } finally {
             DurableFiles.deleteTree(work);
         }

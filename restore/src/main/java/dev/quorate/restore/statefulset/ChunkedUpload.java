@@ -2,7 +2,7 @@ package dev.quorate.restore.statefulset;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.quorate.manager.host.ssh.Upload;
+import dev.quorate.manager.host.Upload;
 import dev.quorate.restore.kubernetes.KubeStream;
 
 import java.io.BufferedOutputStream;

@@ -10,8 +10,8 @@ import dev.quorate.Text;
 import dev.quorate.Waiting;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.host.HostScript;
+import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.host.ssh.TarExtractor;
-import dev.quorate.manager.host.ssh.Upload;
 import dev.quorate.manager.spec.value.Incarnation;
 
 import tools.jackson.databind.JsonNode;
@@ -82,9 +82,8 @@ final class VolumeJobs {
     }
 
     /// Uploads and verifies a `member` directory, in place of any that was staged before.
-    void stage(EtcdPod pod, Incarnation incarnation, Path member)
+    void stage(EtcdPod pod, Incarnation incarnation, Upload files)
             throws IOException, InterruptedException {
-        var files = Upload.of(member, "member");
         run(
                 pod,
                 new Call(

@@ -187,7 +187,7 @@ class PlantedLinksIT {
 
         shell().succeed(
                         """
-                        mkdir member volume; echo new >member/db; tar -czf upload member
+                        mkdir member volume; echo new >member/db; (echo gzip; tar -cz member) >upload
                         volume() { bash --posix script "$PWD/volume" "$PWD/volume/etcd/data" - "$@" <upload; }
                         volume stage b "$(sha256sum member/db)"
                         volume swap b a
@@ -202,7 +202,7 @@ class PlantedLinksIT {
                 directory.resolve("script"), TOKEN + script("claim.sh", "node.sh") + CALL);
         var calls =
                 """
-                mkdir -p member/wal data log; echo new >member/wal/0.wal; tar -czf upload member
+                mkdir -p member/wal data log; echo new >member/wal/0.wal; (echo gzip; tar -cz member) >upload
                 mount -t tmpfs none /run
                 mount -t tmpfs -o size=100m none log
                 sh script "$PWD/data" "$PWD/log/wal" '' stage b "$(sha256sum member/wal/0.wal)" <upload

@@ -38,7 +38,6 @@ import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.ContentSummary;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -327,14 +326,17 @@ public final class RestoreService {
         } else {
             members = details.spec().map(ManagedSpec::members).orElse(0);
         }
-        var estimate =
-                RestoreRates.read(scope.managerState().root())
-                        .estimate(plan.point().chain(), scope.address().toString(), members);
+        RestoreRates rates = RestoreRates.read(scope.managerState().root());
+        RestoreChain chain = plan.point().chain();
+        String store = scope.address().toString();
+        var estimate = rates.estimate(chain, store, members);
         Duration backups = Duration.ZERO;
         if (request.destination() instanceof RestoreRequest.InPlace inPlace) {
             RestoreRequest.Overhead overhead = inPlace.overhead();
-            Duration upload = RestoreRates.upload(plan.point().chain(), overhead.uploads());
-            estimate = estimate.withWaits(upload.plus(overhead.check()), overhead.restart());
+            Duration upload = RestoreRates.upload(chain, overhead.uploads());
+            estimate =
+                    rates.estimateInPlace(chain, store, members, overhead.uploads())
+                            .withWaits(upload.plus(overhead.check()), overhead.restart());
             backups = estimate.backup(overhead.before()).plus(estimate.backup(overhead.after()));
         } else if (request.destination() instanceof NewCluster cluster
                 && cluster.name().equals(plan.base().cluster())) {

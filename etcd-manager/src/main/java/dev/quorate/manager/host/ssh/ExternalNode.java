@@ -11,6 +11,7 @@ import dev.quorate.Text;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostScript;
+import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.host.WalReader;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.spec.HostSpec;
@@ -165,13 +166,12 @@ public record ExternalNode(
     }
 
     /// Uploads and verifies a `member` directory, in place of any that was staged before.
-    public void stage(Incarnation incarnation, Path member)
+    public void stage(Incarnation incarnation, Upload files)
             throws IOException, InterruptedException {
-        var files = Upload.of(member, "member");
         run(
                 "upload the restored data",
                 List.of("stage", incarnation.text(), Upload.TRAILING_CHECKSUMS),
-                files,
+                files::writeTo,
                 CALL_MAX.plus(files.transferTime()),
                 Optional.empty());
     }

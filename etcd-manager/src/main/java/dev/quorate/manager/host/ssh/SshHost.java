@@ -21,6 +21,7 @@ import dev.quorate.manager.host.QuarantineName;
 import dev.quorate.manager.host.QuarantinedData;
 import dev.quorate.manager.host.RecordReading;
 import dev.quorate.manager.host.RecordRules;
+import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.host.fence.Claimant;
 import dev.quorate.manager.host.ssh.SshConnection.Result;
 import dev.quorate.manager.release.EtcdBinaries;
@@ -348,7 +349,11 @@ public final class SshHost implements Hosts {
     public void installData(HostSpec host, Path preparedMember) throws IOException {
         // A missing source means that it is staged, or that an earlier call has moved it.
         if (Files.exists(preparedMember)) {
-            move(host, preparedMember, "install restored data", "install_data");
+            move(
+                    host,
+                    Upload.of(preparedMember, "member"),
+                    "install restored data",
+                    "install_data");
         } else if (inspect(host).data() != HostFacts.Data.PRESENT) {
             change(host, "install restored data", "install_staged");
         }
@@ -368,15 +373,15 @@ public final class SshHost implements Hosts {
     }
 
     @Override
-    public void stageData(HostSpec host, Path preparedMember) throws IOException {
+    public void stageData(HostSpec host, Upload preparedMember) throws IOException {
         move(host, preparedMember, "upload restored data", "stage_data");
     }
 
-    private void move(HostSpec host, Path preparedMember, String action, String function)
+    private void move(HostSpec host, Upload files, String action, String function)
             throws IOException {
-        var files = Upload.of(preparedMember, "member");
+
         upload(host, action, files, function, Upload.TRAILING_CHECKSUMS);
-        DurableFiles.deleteTree(preparedMember);
+        DurableFiles.deleteTree(files.source());
     }
 
     @Override
@@ -487,7 +492,11 @@ public final class SshHost implements Hosts {
         succeeded(
                 host,
                 action,
-                runFenced(host, List.of(call), files, CHANGE_MAX.plus(files.transferTime())));
+                runFenced(
+                        host,
+                        List.of(call),
+                        files::writeTo,
+                        CHANGE_MAX.plus(files.transferTime())));
     }
 
     /// Runs a change on the host with the fencing token and the lock's epoch. An epoch that a host

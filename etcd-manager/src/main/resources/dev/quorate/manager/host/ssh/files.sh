@@ -185,14 +185,21 @@ is_unused() {
 }
 
 # unpack DIRECTORY CHECKSUMS. Unpacks standard input into a new directory, and stays there. Returns 1 on a mismatch.
-# CHECKSUMS is input for sha256sum, or a hyphen for the list at the end of the archive.
+# Upload.java describes the input. CHECKSUMS is input for sha256sum, or a hyphen for the list at the end of the archive.
 unpack() {
-    local checksums="$2"
+    local checksums="$2" compression bytes name
     enter_new "$1"
-    tar -xz --no-same-owner || exit
+    read -r compression || exit
+    set -- -x --no-same-owner --read-full-records --record-size 256K
+    [ "$compression" = none ] || set -- "$@" -z
+    tar "$@" || exit
     [ "$checksums" != - ] || checksums=$(cat ./SHA256SUMS) || return 1
-    rm -f ./SHA256SUMS
-    printf %s "$checksums" | sha256sum --status -c
+    printf %s "$checksums" | sha256sum --status -c || return 1
+    [ ! -f ./LENGTHS ] || while read -r bytes name; do
+        fallocate -l "$bytes" "./$name" 2>/dev/null ||
+            head -c $((bytes - $(stat -c %s "./$name"))) /dev/zero >>"./$name" || exit
+    done <./LENGTHS
+    rm -f ./SHA256SUMS ./LENGTHS
 }
 
 # hand_over OWNER MODE. Makes the unpacked files durable, and gives them to etcd's account, if OWNER is not empty. The

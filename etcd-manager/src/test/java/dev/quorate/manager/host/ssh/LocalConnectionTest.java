@@ -3,6 +3,7 @@ package dev.quorate.manager.host.ssh;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.spec.ExternalSpec;
 
 import org.junit.jupiter.api.Test;
@@ -25,10 +26,10 @@ class LocalConnectionTest {
         var result =
                 new SshConnection(host, directory)
                         .run(
-                                "tar -xzf - -C \"$1\"; printf %s \"$2$HOME\"; echo problem >&2;"
-                                        + " exit 3",
+                                "read -r _; tar -xf - -C \"$1\"; printf %s \"$2$HOME\"; echo"
+                                        + " problem >&2; exit 3",
                                 List.of(directory.toString(), "a\n$b"),
-                                Upload.of(source, "copy"),
+                                Upload.of(source, "copy")::writeTo,
                                 Duration.ofMinutes(1));
 
         assertThat(result).isEqualTo(new SshConnection.Result(3, "a\n$b", "problem\n"));
