@@ -10,11 +10,14 @@ import dev.quorate.manager.etcd.Etcd;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.etcd.grpc.FakeEtcdServer;
 import dev.quorate.manager.etcd.grpc.GrpcEtcd;
+import dev.quorate.manager.host.Host;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.host.local.LocalHost;
 import dev.quorate.manager.observe.MemberView.State;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.TestPorts;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -42,6 +46,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /// Observes three local hosts, of which the first has a responding member.
@@ -123,6 +129,48 @@ class ObserverTest {
                 Files.newOutputStream(log(host)).close();
             }
         }
+    }
+
+    @Test
+    void idleServerIsInspectedEvery15SecondsAndInTheRoundInWhichItsMemberFails() throws Exception {
+        HostSpec local = spec.hosts().getFirst();
+        var server =
+                new HostSpec(
+                        local.name(),
+                        local.address(),
+                        local.zone(),
+                        Optional.of(SshTarget.of(local.address())),
+                        local.clientPort(),
+                        local.peerPort(),
+                        local.dataDir(),
+                        false);
+        ClusterSpec onServer = ((ManagedSpec) spec).withHosts(List.of(server));
+        var second = new AtomicLong();
+        var inspectedAt = new CopyOnWriteArrayList<Long>();
+        InvocationHandler localAsServer =
+                (_, method, _) -> {
+                    assertThat(method.getName()).isEqualTo("inspect");
+                    inspectedAt.add(second.get());
+                    return Optional.of(hosts.inspect(local));
+                };
+        var servers =
+                (Host)
+                        Proxy.newProxyInstance(
+                                Host.class.getClassLoader(),
+                                new Class<?>[] {Host.class},
+                                localAsServer);
+        InstantSource clock = () -> Instant.ofEpochSecond(second.get());
+        var daemon = new Observer(etcd, servers, clock, FanOut.threads(1), (_, _) -> List.of());
+        for (; second.get() < 35; second.incrementAndGet()) {
+            ClusterView idle = daemon.observe(onServer, OWNER, DEADLINE, Observer.Purpose.MONITOR);
+            assertThat(idle.hosts().getFirst().answered()).isPresent();
+        }
+
+        member.close();
+        ClusterView failed = daemon.observe(onServer, OWNER, DEADLINE, Observer.Purpose.MONITOR);
+
+        assertThat(failed.hosts().getFirst().answered()).isEmpty();
+        assertThat(inspectedAt).containsExactly(0L, 15L, 30L, 35L);
     }
 
     /// After a `chown`, etcd keeps serving from its open files.

@@ -308,6 +308,38 @@ class SshHostIT extends HostContract {
         assertSshFails(ErrorCode.SSH_SUDO_FAILED, "sudo");
     }
 
+    /// Each check of a directory for links starts `stat`, which was most of an inspection's cost.
+    @Test
+    void inspectsAHealthyMemberWithoutCheckingEachDirectory() throws Exception {
+        startNewMember();
+        awaitFacts(facts -> facts.writer().isPresent());
+        server.succeed(
+                """
+                printf '%s\\n' '#!/bin/sh' 'echo >>/srv/calls; exec /usr/bin/stat "$@"' >/usr/local/bin/stat
+                chmod +x /usr/local/bin/stat
+                """);
+        try {
+            assertThat(facts().writer()).isPresent();
+            assertThat(server.succeed("wc -l </srv/calls")).isEqualTo("3");
+        } finally {
+            server.succeed("rm /usr/local/bin/stat");
+        }
+    }
+
+    @Test
+    void inspectsFilesThatOnlyRootCanReadButNotThroughALink() throws Exception {
+        startNewMember();
+        awaitFacts(facts -> facts.writer().isPresent());
+        ssh.stop(host(), TIMEOUT);
+
+        server.succeed("chown -R root: %s/member /var/lib/quorate-etcd/prod/guard".formatted(DATA));
+        assertThat(facts().writer()).isPresent();
+        assertThat(facts().memberRecord()).isPresent();
+
+        server.succeed("mv %1$s/member /srv/; ln -s /srv/member %1$s/member".formatted(DATA));
+        assertThat(facts().writer()).isEmpty();
+    }
+
     @Test
     void acceptsTheErrorTextOfUutils() throws Exception {
         server.succeed(

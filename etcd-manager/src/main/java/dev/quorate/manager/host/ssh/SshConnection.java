@@ -240,9 +240,12 @@ public final class SshConnection {
                     output.get(),
                     CLIENT_LOG.matcher(afterStart(log).orElse("")).replaceAll(""));
         } finally {
-            // Process.destroy would wait for a blocked write to standard input.
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-            process.toHandle().destroyForcibly();
+            // Listing descendants reads every process of this machine, and an exited one has none.
+            if (process.isAlive()) {
+                // Process.destroy would wait for a blocked write to standard input.
+                process.descendants().forEach(ProcessHandle::destroyForcibly);
+                process.toHandle().destroyForcibly();
+            }
         }
     }
 

@@ -15,7 +15,9 @@ import dev.quorate.manager.spec.yaml.YamlNode.Scalar;
 import dev.quorate.manager.spec.yaml.YamlNode.Sequence;
 
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /// Reads a spec, or reports all of its problems with their positions.
@@ -25,6 +27,15 @@ import java.util.function.Function;
 /// are resolved and no directories are opened. [SpecFormat] declares the keys.
 public final class SpecReader {
     private static final Path UNUSED_STORE = Path.of("/unused");
+
+    /// Several entries for each of the hundreds of clusters that one daemon can monitor.
+    private static final int PARSED_MAX = 2048;
+
+    /// The valid stored specs. The daemon compares the same texts every second. Callers still read
+    /// each text, so a result is never stale.
+    private static final Map<StoredText, ClusterSpec> PARSED = new ConcurrentHashMap<>();
+
+    private record StoredText(Path defaultStore, String text) {}
 
     private final Path defaultStore;
     private final Optional<FlagNames> knownFlags;
@@ -134,6 +145,33 @@ public final class SpecReader {
     }
 
     private Optional<ClusterSpec> spec(String text, ProblemCollector problems, SpecOrigin origin) {
+        if (origin != SpecOrigin.STORED || hasContext()) {
+            return parse(text, problems, origin);
+        }
+        var key = new StoredText(defaultStore, text);
+        ClusterSpec known = PARSED.get(key);
+        if (known != null) {
+            return Optional.of(known);
+        }
+        Optional<ClusterSpec> spec = parse(text, problems, origin);
+        if (problems.isEmpty()) {
+            if (PARSED.size() >= PARSED_MAX) {
+                PARSED.clear();
+            }
+            PARSED.put(key, spec.orElseThrow());
+        }
+        return spec;
+    }
+
+    /// Returns whether a result depends on more than the text and the default store.
+    private boolean hasContext() {
+        return knownFlags.isPresent()
+                || current.isPresent()
+                || local.isPresent()
+                || source.isPresent();
+    }
+
+    private Optional<ClusterSpec> parse(String text, ProblemCollector problems, SpecOrigin origin) {
         if (!CharacterCheck.passes(text, problems)) {
             return Optional.empty();
         }

@@ -2,6 +2,7 @@
 # shellcheck disable=SC2154 # common.sh sets the variables.
 
 # Prints KEY=VALUE lines for ServerFacts.java. The process comes first, because a start changes the record and the data.
+# The daemon runs this every 15 seconds, so a healthy server starts as few programs as possible.
 # shellcheck disable=SC2010 # grep reads the error message of ls.
 inspect() {
     properties=$(systemctl show -p MainPID,SubState,NRestarts,ExecMainStartTimestampMonotonic,DropInPaths "$unit")
@@ -13,24 +14,30 @@ inspect() {
     if [ -n "$pid" ] && read -r stat <"/proc/$pid/stat" && read -r name <"/proc/$pid/comm"; then
         printf 'pid=%s\nstat=%s\n' "$pid" "${stat##*) }"
     fi
-    [ "$name" != etcd ] || head -c 1000000 "/proc/$pid/cmdline" | encoded commandLine
-    [ ! -f "$config/arguments" ] || encoded arguments <"$config/arguments"
+    command_line=
+    [ "$name" != etcd ] || command_line=$(head -c 1000000 "/proc/$pid/cmdline" | base64 -w 0)
+    echo "commandLine=$command_line"
+    [ -n "$command_line" ] || [ ! -f "$config/arguments" ] || encoded arguments <"$config/arguments"
     read -r uptime _ </proc/uptime
     read -r boot </proc/sys/kernel/random/boot_id
     printf 'uptime=%s\nboot=%s\n' "$uptime" "$boot"
 
     # A failed disk must not look like a missing file.
-    case $(stat -c %F "$record" 2>&1) in
+    kind=file
+    [ -f "$record" ] || kind=$(stat -c %F "$record" 2>&1) || true
+    case $kind in
         *'No such file or directory'*) ;;
-        *) content=$(read_start "$record" && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
+        *) content=$(read_owned "$record" 5000 && echo .) && printf %s "${content%.}" | encoded record || exit 1 ;;
     esac
-    case $(stat -L -c %F "$data/member" 2>&1) in
+    kind=directory
+    [ -d "$data/member" ] || kind=$(stat -L -c %F "$data/member" 2>&1) || true
+    case $kind in
         directory)
             found=PARTIAL
             for segment in "$data"/member/wal/*.wal; do :; done
             if [ -e "$segment" ]; then
                 found=PRESENT
-                read_start "$segment" 256 | encoded wal
+                read_owned "$segment" 256 | encoded wal
                 list_data_files "$data/member" "$data/member/wal" | encoded files
             elif ls "$data/member/wal" 2>&1 >/dev/null | grep -qv 'No such file or directory'; then
                 found=UNREADABLE
@@ -55,13 +62,22 @@ inspect() {
     [ -L "$enabled" ] || echo disabled=yes
     [ ! -L "$token_link" ] || echo "token=$(readlink "$token_link")"
     [ ! -L "$state/epoch.$cluster_uid" ] || echo "epoch=$(readlink "$state/epoch.$cluster_uid")"
-    [ ! -f "$config/checksums" ] || sha256sum --quiet -c "$config/checksums" 2>/dev/null | encoded edited
+    if [ -f "$config/checksums" ] && ! edited=$(sha256sum --quiet -c "$config/checksums" 2>/dev/null); then
+        printf %s "$edited" | encoded edited
+    fi
     if [ -z "$name" ] && [ -e "$record" ]; then
         member_output 1000 | tail -c 262144 | encoded log
         if [ ! -w "$near/" ] || [ ! -w "$state" ] || findmnt -no OPTIONS -T "$near/" | grep -q emergency_ro; then
             echo readOnly=yes
         fi
     fi
+}
+
+# read_owned FILE BYTES. Prints the start of a file of etcd's user. As that user, it needs none of the checks for links
+# for which read_start runs a program in each directory. Root reads the file if that user cannot.
+read_owned() {
+    setpriv --reuid="$user" --regid="$user" --clear-groups --no-new-privs \
+        dd if="$1" iflag=nofollow,nonblock bs="$2" count=1 status=none </dev/null 2>/dev/null || read_start "$1" "$2"
 }
 
 log() {
