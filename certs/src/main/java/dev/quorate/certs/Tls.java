@@ -214,7 +214,8 @@ public final class Tls {
         return List.of(new FixedKeyManager(credentials.chain(), credentials.key()));
     }
 
-    static X509ExtendedTrustManager trustManager(List<X509Certificate> trusted) {
+    /// Returns a trust manager for these CA certificates.
+    public static X509ExtendedTrustManager trustManager(List<X509Certificate> trusted) {
         try {
             var store = emptyStore();
             for (var certificate : trusted) {

@@ -4,6 +4,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Text;
 import dev.quorate.app.Errors;
+import dev.quorate.app.Preloading;
 import dev.quorate.cli.command.BaseCommand;
 import dev.quorate.cli.command.Environment;
 import dev.quorate.cli.command.WaitNotice;
@@ -21,6 +22,7 @@ import picocli.CommandLine.RunLast;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,12 @@ public final class Main {
     /// Silence is normal for these commands.
     private static final Set<String> LONG_RUNNING =
             Set.of("quorate daemon run", "quorate ui", "quorate demo", "quorate etcdctl");
+
+    private static final Set<List<String>> OBSERVING =
+            Set.of(
+                    List.of("cluster", "status"),
+                    List.of("cluster", "list"),
+                    List.of("member", "list"));
 
     private static final Pattern OWN_VARIABLE =
             Pattern.compile("(QUORATE|ETCDCTL|AWS)_.*|XDG_.*_HOME|HOME|KUBECONFIG|SSL_CERT_FILE");
@@ -45,6 +53,7 @@ public final class Main {
     public static void main(String[] args) {
         useSimpleLogger();
         Thread.setDefaultUncaughtExceptionHandler(Main::threadFailed);
+        Preloading libraries = observesCluster(args) ? Preloading.start() : Preloading.NONE;
         var environment = Environment.ofProcess();
         var notice = new WaitNotice();
         var commandLine =
@@ -52,6 +61,7 @@ public final class Main {
                         .setOut(notice.watch(System.out))
                         .setErr(notice.watch(System.err));
         commandLine.setExecutionStrategy(parsed -> {
+            libraries.await();
             requireDecoded(parsed, environment.variables());
             var command = parsed.asCommandLineList().getLast();
             if (!LONG_RUNNING.contains(command.getCommandSpec().qualifiedName())) {
@@ -60,6 +70,17 @@ public final class Main {
             return execute(parsed);
         });
         System.exit(commandLine.execute(args));
+    }
+
+    /// Returns whether the arguments select a command that spends most of its time starting up in
+    /// order to probe a cluster once.
+    private static boolean observesCluster(String[] args) {
+        var words = new ArrayList<>(List.of(args));
+        words.removeAll(List.of("-v", "--verbose"));
+        return words.size() >= 2
+                && OBSERVING.contains(words.subList(0, 2))
+                && !words.contains("-h")
+                && !words.contains("--help");
     }
 
     /// Refuses text that the JVM could not decode, because it would name another key or file.

@@ -93,6 +93,7 @@ final class StartupTraining {
             {"cluster", "adopt", "-f", spec, "--signing-key", key},
             {"backup", "now", "-c", ADOPTED},
             {"backup", "list", "-c", ADOPTED},
+            {"cluster", "status", "-c", ADOPTED},
             {"restore", "run", "-c", ADOPTED, "--latest", "--to-file", file, "--yes"},
             {
                 "backup",

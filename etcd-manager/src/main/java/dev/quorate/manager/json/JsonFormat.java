@@ -41,6 +41,11 @@ public final class JsonFormat {
         return MAPPER;
     }
 
+    /// Initializes Jackson and the reader of a type, so that the first read is fast.
+    public static void preload(Class<?> type) {
+        var _ = MAPPER.readerFor(type);
+    }
+
     private static final class MemberIdWriter extends ValueSerializer<MemberId> {
         @Override
         public void serialize(MemberId id, JsonGenerator json, SerializationContext context)

@@ -1,7 +1,6 @@
 package dev.quorate.manager.etcd.grpc;
 
 import com.google.protobuf.ByteString;
-
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
@@ -29,17 +28,16 @@ import dev.quorate.manager.etcd.proto.StatusRequest;
 import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.MemberId;
-
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.StatusException;
-
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /// Implements [Etcd] over gRPC, with one connection per endpoint. Calls do not wait for a member to
@@ -56,6 +54,21 @@ public final class GrpcEtcd implements Etcd {
     public GrpcEtcd(ClientCredentials credentials) {
         this.channels = new ChannelPool(credentials);
         this.credentials = credentials;
+    }
+
+    /// Initializes gRPC, Netty and TLS, so that the first call is fast. Opens no connection.
+    public static void preload() {
+        Http2Tls.preload();
+        // A new channel connects only for its first call.
+        var plain =
+                new ClientCredentials(false, Optional.empty(), Optional.empty(), Optional.empty());
+        try (var channels = new ChannelPool(plain)) {
+            var _ = channels.to(new Endpoint("127.0.0.1", 1));
+        } catch (EtcdException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+        var _ = MaintenanceGrpc.getStatusMethod();
+        var _ = KVGrpc.getRangeMethod();
     }
 
     @Override
