@@ -1,5 +1,7 @@
 package dev.quorate.tests.bench;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.quorate.tests.hosts.servers.Fleet;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.hosts.TestHost;
@@ -62,7 +64,8 @@ final class IdleBench {
         Thread.sleep(duration);
         Ticks used = read(daemon.pid(), hosts).minus(before);
         // A daemon that has stopped monitoring would look cheap.
-        quorate.start(List.of(launcher), "daemon", "status").await().expect(0);
+        assertThat(quorate.start(List.of(launcher), "daemon", "status").await().out())
+                .contains("3/3 members healthy");
         ProcessHandle.of(daemon.pid()).orElseThrow().destroy();
         var _ = daemon.await();
         return used;

@@ -23,7 +23,7 @@ inspect() {
     printf 'uptime=%s\nboot=%s\n' "$uptime" "$boot"
 
     # A failed disk must not look like a missing file.
-    kind=file
+    kind='regular file'
     [ -f "$record" ] || kind=$(stat -c %F "$record" 2>&1) || true
     case $kind in
         *'No such file or directory'*) ;;
