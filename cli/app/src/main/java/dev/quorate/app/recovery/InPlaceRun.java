@@ -195,7 +195,7 @@ public final class InPlaceRun {
     private Work begin(DataReplacement replacement, ScratchSnapshot source, InPlacePlan plan)
             throws IOException, InterruptedException {
         Work confirmed = plan.work().orElseThrow();
-        var comparison = LiveComparison.of(cluster, plan, newestArchived());
+        var comparison = new LiveComparison(cluster, plan, newestArchived());
         if (DataReplacementPlanner.sourceMayChange(cluster.record(), confirmed.request())) {
             archived = comparison.during(() -> {}, 0);
             return stopAndChoose(replacement, source, confirmed);

@@ -23,28 +23,25 @@ import java.util.stream.Stream;
 /// Compares the data of the running cluster with its backups, before a restore in place changes
 /// anything. One snapshot answers both questions, and is downloaded while the new data is built.
 ///
-/// @param planned the restore point, if the plan has assumed that the cluster continues it
-/// @param planHasNoLoss whether the plan has counted no lost revision, on that assumption alone
 /// @param archived the result of [ArchivedState#newest]
-record LiveComparison(
-        InPlaceCluster cluster,
-        Optional<RecordedState> planned,
-        boolean planHasNoLoss,
-        Optional<RecordedState> archived) {
+record LiveComparison(InPlaceCluster cluster, InPlacePlan plan, Optional<RecordedState> archived) {
     /// The work that runs during the download.
     interface Preparation {
         void run() throws IOException, InterruptedException;
     }
 
-    static LiveComparison of(
-            InPlaceCluster cluster, InPlacePlan plan, Optional<RecordedState> archived) {
-        Optional<RestorePreview.Reachable> assumed =
-                plan.restore().filter(preview -> preview.lost().live());
-        return new LiveComparison(
-                cluster,
-                assumed.map(preview -> preview.inputs().plan().point().chain().lastState()),
-                assumed.filter(preview -> preview.lost().fromRevision().isEmpty()).isPresent(),
-                archived);
+    /// Returns the restore of the plan, if that has assumed that the cluster continues its backups.
+    private Optional<RestorePreview.Reachable> assumed() {
+        return plan.restore().filter(preview -> preview.lost().live());
+    }
+
+    private Optional<RecordedState> planned() {
+        return assumed().map(preview -> preview.inputs().plan().point().chain().lastState());
+    }
+
+    /// Returns whether the plan has counted no lost revision, on that assumption alone.
+    private boolean planHasNoLoss() {
+        return assumed().filter(preview -> preview.lost().fromRevision().isEmpty()).isPresent();
     }
 
     /// Runs the preparation and the comparison. If neither the plan nor the archive depends on the
@@ -55,7 +52,7 @@ record LiveComparison(
     /// @throws OperatorException [ErrorCode#UNSAFE] if the result contradicts the plan
     Optional<RecordedState> during(Preparation preparation, long bytes)
             throws IOException, InterruptedException {
-        if (!planHasNoLoss && archived.isEmpty()) {
+        if (!planHasNoLoss() && archived.isEmpty()) {
             preparation.run();
             return Optional.empty();
         }
@@ -76,7 +73,7 @@ record LiveComparison(
     }
 
     private List<RecordedState> states() {
-        return Stream.concat(planned.stream(), archived.stream()).distinct().toList();
+        return Stream.concat(planned().stream(), archived.stream()).distinct().toList();
     }
 
     private interface Download {
@@ -92,7 +89,7 @@ record LiveComparison(
                 return Optional.empty();
             }
         }
-        if (planHasNoLoss && results.get(planned.orElseThrow()) != Agreement.EQUAL) {
+        if (planHasNoLoss() && results.get(planned().orElseThrow()) != Agreement.EQUAL) {
             cluster.progress()
                     .warning(
                             "cannot compare the data of the running cluster with the restore point;"
@@ -115,7 +112,7 @@ record LiveComparison(
 
     /// The plan has counted its loss from the backups of the restore point's lineage.
     private boolean isAssumed(RecordedState state) {
-        return planned.filter(point -> point.lineage().equals(state.lineage())).isPresent();
+        return planned().filter(point -> point.lineage().equals(state.lineage())).isPresent();
     }
 
     private void contradict(RecordedState state) {

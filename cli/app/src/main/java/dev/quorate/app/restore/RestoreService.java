@@ -38,6 +38,7 @@ import dev.quorate.restore.plan.Resolution;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.rebuild.ContentSummary;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

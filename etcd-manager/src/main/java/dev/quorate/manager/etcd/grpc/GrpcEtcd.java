@@ -1,6 +1,7 @@
 package dev.quorate.manager.etcd.grpc;
 
 import com.google.protobuf.ByteString;
+
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.Etcd;
@@ -28,9 +29,11 @@ import dev.quorate.manager.etcd.proto.StatusRequest;
 import dev.quorate.manager.etcd.proto.StatusResponse;
 import dev.quorate.manager.spec.value.ClusterVersion;
 import dev.quorate.manager.spec.value.MemberId;
+
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.StatusException;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
