@@ -130,7 +130,17 @@ public record BranchSelector(
     }
 
     private Selection requested(Branches branches, Branch branch, String reason) {
-        return using(branches, branch, reason, () -> live.compare(branch.end()));
+        return using(branches, branch, reason, () -> compareWithCluster(branch));
+    }
+
+    /// If a compaction prevents the comparison, this manager's lineage is taken for the cluster's.
+    private Agreement compareWithCluster(Branch branch) throws InterruptedException {
+        Agreement compared = live.compare(branch.end());
+        boolean otherLineage = ownLineage.filter(own -> !own.equals(branch.lineage())).isPresent();
+        if (compared == Agreement.NOT_COMPARABLE && otherLineage) {
+            return Agreement.DIFFERENT;
+        }
+        return compared;
     }
 
     private static Selection using(

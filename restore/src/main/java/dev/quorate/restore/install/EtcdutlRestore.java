@@ -19,6 +19,7 @@ import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.ReleaseOrigin;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.restore.install.RestoreTool.Input;
 import dev.quorate.restore.rescue.read.WalFile;
@@ -84,8 +85,7 @@ public record EtcdutlRestore(
     public List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
         Target first = targets.getFirst();
-        // An upload that fails is repeated, which needs the snapshot again.
-        boolean move = input == Input.DISPOSABLE && targets.stream().noneMatch(Target::uploaded);
+        boolean move = mayMove(targets);
         FanOut.onAll(
                 targets,
                 target -> {
@@ -101,6 +101,16 @@ public record EtcdutlRestore(
             copyDatabase(first, target);
         }
         return targets.stream().map(EtcdutlRestore::data).toList();
+    }
+
+    /// Returns whether nothing reads the snapshot again. A failed upload is repeated, and members
+    /// whose HashKV cannot confirm the file are compared with it key by key.
+    private boolean mayMove(List<Target> targets) {
+        EtcdVersion version = binaries.version();
+        boolean confirmedByHash = version.known() && version.hashesAtCompactRevision();
+        return input == Input.DISPOSABLE
+                && confirmedByHash
+                && targets.stream().noneMatch(Target::uploaded);
     }
 
     @Override

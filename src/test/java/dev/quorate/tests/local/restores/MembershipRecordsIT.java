@@ -71,7 +71,10 @@ class MembershipRecordsIT {
             }
 
             Path moved = prepare(binaries, rebuilt, Input.DISPOSABLE, List.of(self)).getFirst();
-            assertThat(rebuilt).as("the file that became the database").doesNotExist();
+            // The tested 3.4 has no HashKV at the compaction revision.
+            assertThat(Files.exists(rebuilt))
+                    .as("whether the file is kept for a comparison of the keys")
+                    .isEqualTo(version.startsWith("3.4."));
             Directories.delete(member.dataDirectory());
             Files.move(moved, member.dataDirectory());
             member.start();

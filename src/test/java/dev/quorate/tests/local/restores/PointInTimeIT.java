@@ -245,7 +245,7 @@ class PointInTimeIT {
         assertThat(plan.path("lost").path("fromRevision").asLong())
                 .isEqualTo(expected(3).revision() + 1);
         assertThat(plan.path("lost").path("toRevision").asLong()).isGreaterThanOrEqualTo(deletedAt);
-        assertThat(plan.path("lost").path("live").asBoolean()).isTrue();
+        assertThat(plan.path("lost").path("revisionCompared").asBoolean()).isTrue();
         assertThat(plan.path("segments").path("count").asInt()).isPositive();
         assertThat(plan.path("estimateSeconds").asDouble()).isPositive();
         assertThat(plan.path("contents").path("keys").asInt())

@@ -32,7 +32,7 @@ record LiveComparison(InPlaceCluster cluster, InPlacePlan plan, Optional<Recorde
 
     /// Returns the restore of the plan, if that has assumed that the cluster continues its backups.
     private Optional<RestorePreview.Reachable> assumed() {
-        return plan.restore().filter(preview -> preview.lost().live());
+        return plan.restore().filter(preview -> preview.lost().revisionCompared());
     }
 
     private Optional<RecordedState> planned() {

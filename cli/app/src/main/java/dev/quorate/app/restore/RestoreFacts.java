@@ -179,24 +179,14 @@ public final class RestoreFacts implements SnapshotHistorySearch {
 
     /// Returns whether the running cluster has passed through a point, as far as its revision and
     /// the choice of the branch show. Equal revisions do not mean equal data.
-    Agreement compareWithCluster(RestorePoint point) throws IOException, InterruptedException {
+    Agreement compareWithCluster(RestorePoint point) throws InterruptedException {
         if (!point.lost().live()) {
             return Agreement.NOT_COMPARABLE;
         }
         if (live.orElseThrow().revision() < point.revision()) {
             return Agreement.DIFFERENT;
         }
-        if (branch.explanation().isEmpty()) {
-            return Agreement.NOT_COMPARABLE;
-        }
-        Agreement compared = branch.cluster().get();
-        // Without a comparison, this manager's lineage is taken for the cluster's.
-        boolean otherLineage =
-                scope.ownLineage().filter(own -> !own.equals(point.lineage())).isPresent();
-        if (compared == Agreement.NOT_COMPARABLE && otherLineage) {
-            return Agreement.DIFFERENT;
-        }
-        return compared;
+        return branch.cluster().get();
     }
 
     /// Counts the segments that wait for their upload. The result is 0 while the cluster has

@@ -193,7 +193,7 @@ public sealed interface RestorePreview {
 
     /// The changes that are not restored; see [RestorePoint.DataLoss].
     ///
-    /// @param live whether the running cluster confirmed the last revision
+    /// @param revisionCompared whether the running cluster confirmed the last revision
     /// @param dataCompared whether the data of the running cluster was found to continue the
     ///   backups. Without that, an empty range does not mean that nothing is lost.
     /// @param clusterDiffers whether the running cluster has another history
@@ -201,7 +201,7 @@ public sealed interface RestorePreview {
             Optional<Long> fromRevision,
             Optional<Long> toRevision,
             Optional<Long> events,
-            boolean live,
+            boolean revisionCompared,
             boolean dataCompared,
             boolean clusterDiffers,
             List<LineageId> laterLineages) {
@@ -236,7 +236,7 @@ public sealed interface RestorePreview {
             if (dataCompared) {
                 return "none: the running cluster has the same v3 keys";
             }
-            return live
+            return revisionCompared
                     ? "the running cluster has no later revision" + NOT_COMPARED
                     : "none recorded, but not confirmed by a running cluster";
         }
@@ -246,7 +246,7 @@ public sealed interface RestorePreview {
                     RevisionRange.text(first, toRevision.orElseThrow())
                             + events.map(count -> " (%s)".formatted(Text.count(count, "change")))
                                     .orElse("");
-            if (!live) {
+            if (!revisionCompared) {
                 return range + ", possibly more";
             }
             return range
