@@ -55,6 +55,9 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     private Optional<RebuildResult> rebuilt = Optional.empty();
     private Optional<RestoreVerification> verification = Optional.empty();
 
+    /// The result of checking a file that an earlier command has built.
+    private @Nullable SnapshotReport checked;
+
     /// Hashes the file from [#build] until [#appendChecksum].
     private @Nullable BackgroundTask<SnapshotReport> checksum;
 
@@ -129,13 +132,19 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     @Override
     public Path prepare(String member, NewCluster formed, Path near)
             throws IOException, InterruptedException {
+        requireIntactToInstall();
         return tool().prepare(member, formed, near);
     }
 
     @Override
     public List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
+        requireIntactToInstall();
         return tool().prepareAll(targets, formed);
+    }
+
+    private void requireIntactToInstall() throws IOException, InterruptedException {
+        var _ = report("install the restored data", "the restore then builds it again");
     }
 
     @Override
@@ -176,7 +185,7 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
     @Override
     public void verify() throws IOException, InterruptedException {
         verificationBegun = true;
-        var report = rebuilt.isPresent() ? rebuilt.get().report() : read();
+        SnapshotReport report = report("verify the restored members", "gives up this comparison");
         var expected =
                 new RebuildResult(
                         file,
@@ -212,22 +221,30 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
                                 new Installed(file, built.report(), found.hashed(), started)));
     }
 
-    private SnapshotReport read() throws IOException, InterruptedException {
+    /// Describes the file. It checks that of an earlier command once.
+    ///
+    /// @param purpose what a corrupt file prevents
+    /// @param afterRemoval what follows if the operator deletes it
+    private synchronized SnapshotReport report(String purpose, String afterRemoval)
+            throws IOException, InterruptedException {
+        if (rebuilt.isPresent()) {
+            return rebuilt.get().report();
+        }
+        if (checked != null) {
+            return checked;
+        }
         try (var snapshot = SnapshotFile.open(file)) {
-            return switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Intact(var report) -> report;
+            switch (snapshot.verify(TrailerRule.REQUIRED)) {
+                case SnapshotVerdict.Intact(var report) -> checked = report;
                 case SnapshotVerdict.Corrupt(var findings) ->
                         throw ErrorCode.SNAPSHOT_CORRUPT.error(
-                                "cannot verify the restored members: %s is corrupt: %s"
-                                        .formatted(file, findings.getFirst()),
-                                "The restored members were not changed.",
-                                Remedy.shell("rm")
-                                        .with(file)
-                                        .comment(
-                                                "the restore then finishes without this"
-                                                        + " comparison"));
-            };
+                                "cannot %s: the temporary file %s is corrupt: %s"
+                                        .formatted(purpose, file, findings.getFirst()),
+                                "The backups were not changed.",
+                                Remedy.shell("rm").with(file).comment(afterRemoval));
+            }
         }
+        return checked;
     }
 
     /// Deletes the data directories of a managed cluster's unfinished restore on this machine. They

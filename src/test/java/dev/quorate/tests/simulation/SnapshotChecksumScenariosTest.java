@@ -54,22 +54,55 @@ class SnapshotChecksumScenariosTest {
         });
     }
 
+    /// Changes the padding of the last page, which only the checksum covers.
+    private static Path damageSnapshot(Story story) throws IOException {
+        Path snapshot = state(story).snapshot(state(story).record().incarnation());
+        byte[] bytes = Files.readAllBytes(snapshot);
+        bytes[bytes.length - 33] ^= 1;
+        return Files.write(snapshot, bytes);
+    }
+
     @Test
-    void resumedRestoreChecksTheSnapshotWithItsChecksum() throws IOException {
+    void resumedRestoreInstallsNoDamagedSnapshotAndBuildsItAgain() throws IOException {
         Story.play(story -> {
+            Set<String> backedUp = story.keys();
             String restore = story.backUp();
             story.killAtCommit(restore);
-            Path snapshot = state(story).snapshot(state(story).record().incarnation());
-            byte[] intact = Files.readAllBytes(snapshot);
-            byte[] damaged = intact.clone();
-            // The padding of the last page, which only the checksum covers.
-            damaged[damaged.length - 33] ^= 1;
+            Path snapshot = damageSnapshot(story);
 
-            Files.write(snapshot, damaged);
-            assertThat(story.run(restore).err()).contains("checksum mismatch");
+            assertThat(story.run(restore).err())
+                    .containsSubsequence(
+                            "cannot install", "checksum mismatch", "rm " + snapshot, "restore run");
 
-            Files.write(snapshot, intact);
+            Files.delete(snapshot);
             story.run(restore).expect(0);
+            assertThat(story.keys()).containsAll(backedUp);
+        });
+    }
+
+    @Test
+    void adviceForASnapshotThatIsDamagedAfterTheStartEndsWithABackup() throws IOException {
+        Story.play(story -> {
+            String restore = story.backUp();
+            Deployment deployment = story.deployment;
+            long old = deployment.site.served(1).clusterId();
+            deployment.manager.atEachStep((program, _) -> {
+                if (deployment.serving().size() == 3
+                        && deployment.site.served(1).clusterId() != old) {
+                    program.kill();
+                }
+            });
+            story.run(restore).expect(Manager.KILLED);
+            deployment.manager.atEachStep((_, _) -> {});
+            Path snapshot = damageSnapshot(story);
+
+            assertThat(story.run(restore).expect(13).err())
+                    .containsSubsequence(
+                            "cannot verify", "rm " + snapshot, "restore run", "backup now");
+
+            Files.delete(snapshot);
+            assertThat(story.run(restore).expect(0).err()).contains("were not compared");
+            story.expect("HEALTHY");
         });
     }
 }

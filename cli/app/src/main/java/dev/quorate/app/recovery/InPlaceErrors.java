@@ -29,6 +29,16 @@ final class InPlaceErrors {
         if (record.hasMismatch() || failed.code() == ErrorCode.ETCD_TIMEOUT) {
             return warned.withRemedy(nextSteps(record));
         }
+        // Without its snapshot, a restore may have nothing left to resume, and so takes no backup.
+        if (failed.code() == ErrorCode.SNAPSHOT_CORRUPT) {
+            Remedy backUp =
+                    Subcommand.BACKUP_NOW
+                            .on(record.name())
+                            .comment("if that reports that the restore has already finished");
+            Remedy resume = nextSteps(record).first();
+            return warned.withRemedy(
+                    failed.remedy().then(resume).then(backUp).then(nextSteps(record)));
+        }
         // The comparison needs a repair first, such as a role for Quorate's user.
         return warned.withRemedy(failed.remedy().then(nextSteps(record)));
     }

@@ -226,6 +226,9 @@ public sealed interface RestorePreview {
             fromRevision.ifPresent(first -> parts.add(revisions(first)));
             laterLineages.forEach(
                     lineage -> parts.add("all changes in the later lineage " + lineage));
+            if (!laterLineages.isEmpty()) {
+                parts.add("any later changes that have no backup");
+            }
             if (clusterDiffers) {
                 parts.add(
                         "unknown: the running cluster has different data than this restore point");
