@@ -2,6 +2,7 @@ package dev.quorate.tests.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.Deadline;
 import dev.quorate.tests.hosts.servers.Fleet;
 import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.hosts.TestHost;
@@ -59,9 +60,9 @@ final class IdleBench {
     private static Ticks measure(
             Quorate quorate, String launcher, TestHosts hosts, Duration duration) throws Exception {
         var daemon = quorate.start(List.of(launcher), "daemon", "run", "--listen", "127.0.0.1:0");
-        Thread.sleep(WARM_UP);
+        Deadline.pause(WARM_UP);
         Ticks before = read(daemon.pid(), hosts);
-        Thread.sleep(duration);
+        Deadline.pause(duration);
         Ticks used = read(daemon.pid(), hosts).minus(before);
         // A daemon that has stopped monitoring would look cheap.
         assertThat(quorate.start(List.of(launcher), "daemon", "status").await().out())
