@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.OperatorException;
+import dev.quorate.backup.snapshot.bolt.DatabaseWriter;
 import dev.quorate.io.Sha256;
 import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.control.Cluster;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.List;
@@ -71,6 +73,14 @@ class EtcdutlRestoreTest {
                                 cluster,
                                 failingTool(root, "after the file: $4"),
                                 EtcdutlRestore::forSnapshot)) {
+            Path file = cluster.state().snapshot(cluster.record().incarnation());
+            Files.createDirectories(file.resolveSibling(""));
+            DatabaseWriter.writeEmpty(file);
+            Files.write(
+                    file,
+                    Sha256.newDigest().digest(Files.readAllBytes(file)),
+                    StandardOpenOption.APPEND);
+
             assertThatThrownBy(() ->
                             kept.prepare(
                                     "c-1",
