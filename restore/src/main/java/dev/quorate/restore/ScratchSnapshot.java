@@ -234,15 +234,16 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
             return checked;
         }
         try (var snapshot = SnapshotFile.open(file)) {
-            switch (snapshot.verify(TrailerRule.REQUIRED)) {
-                case SnapshotVerdict.Intact(var report) -> checked = report;
-                case SnapshotVerdict.Corrupt(var findings) ->
-                        throw ErrorCode.SNAPSHOT_CORRUPT.error(
-                                "cannot %s: the temporary file %s is corrupt: %s"
-                                        .formatted(purpose, file, findings.getFirst()),
-                                "The backups were not changed.",
-                                Remedy.shell("rm").with(file).comment(afterRemoval));
-            }
+            checked =
+                    switch (snapshot.verify(TrailerRule.REQUIRED)) {
+                        case SnapshotVerdict.Intact(var report) -> report;
+                        case SnapshotVerdict.Corrupt(var findings) ->
+                                throw ErrorCode.SNAPSHOT_CORRUPT.error(
+                                        "cannot %s: the temporary file %s is corrupt: %s"
+                                                .formatted(purpose, file, findings.getFirst()),
+                                        "The backups were not changed.",
+                                        Remedy.shell("rm").with(file).comment(afterRemoval));
+                    };
         }
         return checked;
     }
