@@ -35,7 +35,7 @@ public final class ClusterPauseCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.REPAIR_AUTOMATICALLY)) {
             return execute(services().pauses().planPause(cluster, reason, caller()));
         }
     }

@@ -30,7 +30,7 @@ public final class ClusterResumeCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException {
-        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.REPAIR_AUTOMATICALLY)) {
             return execute(services().pauses().planResume(cluster, reason));
         }
     }

@@ -53,7 +53,7 @@ public final class MemberMaintenanceCommand extends ChangeCommand {
                 && (duration.isZero() || duration.compareTo(Duration.ofDays(30)) > 0)) {
             throw usageError("--for must be more than 0s and at most 30d");
         }
-        try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
+        try (var cluster = clusters().openFor(option.required(), Capability.REPAIR_AUTOMATICALLY)) {
             return execute(
                     services().pauses().planMaintenance(cluster, member, duration, caller()));
         }

@@ -14,6 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
+import java.util.Set;
 
 /// Implements `quorate member replace`.
 @Command(
@@ -23,17 +24,25 @@ import java.io.IOException;
             "The new member gets a new ID. A member that lost its data is removed first. A healthy"
                 + " member is removed last if a host is free; a local cluster gets a spare host for"
                 + " this.",
-            "A member of an adopted kubeadm or systemd cluster is replaced on its node, and keeps"
-                    + " its name. Its data is quarantined, and no file of the owner is changed."
+            "A member of an adopted kubeadm or systemd cluster is replaced on its node, and that of"
+                + " a StatefulSet in its pod. It keeps its name. Its data is quarantined, and no"
+                + " file of the owner is changed."
         },
         footer = {
             "  quorate member replace prod-2 -c prod",
+            "  quorate member replace my-release-etcd-1 -c prod",
             "  quorate member replace prod-2 --with h4 -c prod --dry-run"
         })
-@OverrideOptions.Checks(SafetyCheck.PREFLIGHT)
+@OverrideOptions.Checks({
+    SafetyCheck.PREFLIGHT,
+    SafetyCheck.UNREACHABLE_HOSTS,
+    SafetyCheck.DIFFERENT_DATA
+})
 public final class MemberReplaceCommand extends ChangeCommand {
 
-    @Parameters(paramLabel = "MEMBER", description = "Member name or ID.")
+    @Parameters(
+            paramLabel = "MEMBER",
+            description = "Member name or ID, or the name of its node or pod.")
     private String member = "";
 
     @Option(
@@ -48,10 +57,13 @@ public final class MemberReplaceCommand extends ChangeCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        override.validate(spec.commandLine());
+        Set<SafetyCheck> overridden = override.overridden(spec.commandLine());
         try (var cluster = clusters().openFor(option.required(), Capability.CHANGE_MEMBERS)) {
             awaitReady(cluster);
-            var plan = services().members().planReplace(cluster, member, host);
+            var plan =
+                    services()
+                            .members()
+                            .planReplace(cluster, member, host, overridden, override.reason());
             return execute(
                     override.applyTo(plan),
                     prompt("Replace " + member),

@@ -150,6 +150,14 @@ public final class AdoptedCluster extends Cluster {
         return observeWithHosts(spec(), deadline);
     }
 
+    /// Adds the nodes or pods to a view for a report. The volume of a pod gets only a short time.
+    ///
+    /// @throws OperatorException if the pods cannot be listed
+    public ClusterView withNodesForStatus(ClusterView view)
+            throws IOException, InterruptedException {
+        return context.addNodes(view, Observer.Purpose.STATUS);
+    }
+
     /// Observes the members, and inspects the nodes of a spec that may differ from the stored one.
     public ClusterView observeWithHosts(AdoptedSpec spec, Duration deadline)
             throws IOException, InterruptedException {
@@ -180,6 +188,16 @@ public final class AdoptedCluster extends Cluster {
         Instant now = clock().instant();
         return PlanPreview.of(
                 spec(), context.observeFor(intent), history(intent, Map.of(), now), now);
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            if (nodes != null) {
+                nodes.hosts().close();
+            }
+        }
+        super.close();
     }
 
     /// Replaces the hosts and endpoints, also for this handle.

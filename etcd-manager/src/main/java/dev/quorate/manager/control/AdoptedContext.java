@@ -1,5 +1,6 @@
 package dev.quorate.manager.control;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.manager.apply.EndpointsHook;
 import dev.quorate.manager.apply.ManagerFence;
 import dev.quorate.manager.apply.MemberPreflight;
@@ -19,6 +20,7 @@ import dev.quorate.manager.observe.Probes;
 import dev.quorate.manager.observe.data.DataDiagnosis;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.AdoptedSpec;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.LockManager.HeldLock;
@@ -114,7 +116,7 @@ public final class AdoptedContext extends ClusterContext {
 
     ClusterView addNodes(ClusterView view, Observer.Purpose purpose)
             throws IOException, InterruptedException {
-        return access.restoresOnHosts()
+        return cluster.can(Capability.CHANGE_MEMBERS)
                 ? cluster.nodes().observer().addNodes(view, access, purpose)
                 : view;
     }
@@ -132,7 +134,7 @@ public final class AdoptedContext extends ClusterContext {
                 lock,
                 open(request, spec, lock),
                 () -> observeFor(request.intent()),
-                executor(spec),
+                executor(spec, request.intent().waives(SafetyCheck.UNREACHABLE_HOSTS)),
                 listener);
     }
 
@@ -143,7 +145,11 @@ public final class AdoptedContext extends ClusterContext {
     }
 
     StepRunner executor(AdoptedSpec spec) {
-        return new NodeExecutor(spec, etcd(), () -> cluster.nodes().hosts());
+        return executor(spec, /* abandons= */ false);
+    }
+
+    private StepRunner executor(AdoptedSpec spec, boolean abandons) {
+        return new NodeExecutor(spec, etcd(), () -> cluster.nodes().hosts(), abandons);
     }
 
     @Override

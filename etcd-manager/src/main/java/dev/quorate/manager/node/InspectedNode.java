@@ -60,13 +60,16 @@ record InspectedNode(
                         Optional.of(settings.setup()),
                         facts.service().activity(),
                         contents,
-                        obstacles);
+                        obstacles,
+                        facts.pod());
         var diagnostics =
                 new HostView.Diagnostics(
                         OptionalLong.empty(),
                         missingMount(),
                         List.of(),
-                        OptionalLong.of(facts.storage().freeBytes()),
+                        node.unread()
+                                ? OptionalLong.empty()
+                                : OptionalLong.of(facts.storage().freeBytes()),
                         !facts.storage().writable(),
                         0,
                         Optional.empty(),

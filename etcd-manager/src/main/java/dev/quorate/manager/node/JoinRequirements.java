@@ -8,6 +8,7 @@ import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Problem;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.HostSpec;
@@ -22,7 +23,9 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
 
     /// @param hasClientUrl whether the node advertises a client URL that this machine may use
     Optional<Problem> firstUnmet(boolean hasClientUrl) {
-        return version()
+        return facts.pod()
+                .flatMap(NodeView.PodView::unfit)
+                .or(this::version)
                 .or(this::peerUrl)
                 .or(() -> observable(hasClientUrl))
                 .or(this::certificate)
@@ -35,8 +38,11 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
                 new Problem(
                         code,
                         Text.printable(
-                                "a new member cannot join on node %s: %s"
-                                        .formatted(host.name(), cause)),
+                                "a new member cannot join on %s %s: %s"
+                                        .formatted(
+                                                facts.pod().isPresent() ? "pod" : "node",
+                                                host.name(),
+                                                cause)),
                         remedy));
     }
 
@@ -139,7 +145,13 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
         long database =
                 api.answers().stream().mapToLong(ProbeResult.Answered::dbSize).max().orElse(0);
         long needed = storage.mounts().size() == 1 ? database + LOG_BYTES : database;
-        Remedy inspect = ExternalNode.on(host, "df -h").withAll(storage.mounts());
+        Remedy inspect =
+                facts.pod()
+                        .map(pod ->
+                                pod.kubectl("edit pvc")
+                                        .withAll(storage.mounts())
+                                        .comment("enlarge the volume"))
+                        .orElseGet(() -> ExternalNode.on(host, "df -h").withAll(storage.mounts()));
         if (storage.freeBytes() < needed) {
             return unmet(
                     ErrorCode.HOST_CHECK_FAILED,

@@ -18,7 +18,8 @@ import java.util.function.Supplier;
 /// owner's.
 ///
 /// @param nodes not used by the steps that need only etcd's API
-public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> nodes)
+/// @param abandons whether a pod on an unreachable node counts as stopped
+public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> nodes, boolean abandons)
         implements StepRunner {
     @Override
     public StepOutcome execute(PlanStep step, ClusterView seen, StepExecutor.LockCheck permission)
@@ -26,6 +27,8 @@ public record NodeExecutor(ClusterSpec spec, Etcd etcd, Supplier<NodeHosts> node
         var evidence = new HashMap<String, String>();
         permission.check();
         switch (step) {
+            case PlanStep.StopMember stop when abandons ->
+                    nodes.get().stopOrAbandon(host(stop.host(), seen));
             case PlanStep.StopMember stop -> nodes.get().stop(host(stop.host(), seen));
             case PlanStep.QuarantineData quarantine ->
                     nodes.get()

@@ -16,7 +16,9 @@ import java.util.OptionalLong;
 /// The result of inspecting a node of an adopted cluster.
 ///
 /// @param token of the manager that has claimed the node
-/// @param changing whether a script of Quorate is changing the node
+/// @param changing whether a script of Quorate is changing the node, or Kubernetes is stopping the
+///   pod
+/// @param pod present for the pod of a StatefulSet
 public record NodeFacts(
         Settings settings,
         Service service,
@@ -24,7 +26,8 @@ public record NodeFacts(
         Log log,
         Optional<FencingToken> token,
         boolean changing,
-        boolean runsKubeadm) {
+        boolean runsKubeadm,
+        Optional<NodeView.PodView> pod) {
     /// The owner's settings.
     ///
     /// @param clientUrls those that the member advertises
@@ -54,8 +57,8 @@ public record NodeFacts(
         }
     }
 
-    /// @param mounts the mount points of the data directory and of the log, once if they are the
-    ///   same
+    /// @param mounts the mount points or PVCs of the data directory and of the log, once if they
+    ///   are the same
     /// @param freeBytes for the data directory
     /// @param writable whether etcd's user can write to the data directory
     public record Storage(
@@ -64,7 +67,19 @@ public record NodeFacts(
             List<String> mounts,
             long freeBytes,
             long logFreeBytes,
-            boolean writable) {}
+            boolean writable) {
+        /// Stands for a volume that was not read. It must not look empty, and it rules out no
+        /// repair.
+        public static Storage unread(List<String> mounts) {
+            return new Storage(
+                    HostView.Data.PRESENT,
+                    DataFiles.NONE,
+                    mounts,
+                    Long.MAX_VALUE,
+                    Long.MAX_VALUE,
+                    true);
+        }
+    }
 
     /// @param writer empty if the log is missing or damaged
     /// @param lastIndex known only for a short log of an etcd that may be down
@@ -74,7 +89,9 @@ public record NodeFacts(
             Optional<HostFacts.Writer> writer,
             OptionalLong lastIndex,
             long committedIndex,
-            boolean restored) {}
+            boolean restored) {
+        public static final Log UNREAD = new Log(Optional.empty(), OptionalLong.empty(), 0, false);
+    }
 
     /// Returns the files that may be read for corruption, which those of a running member may not.
     public DataFiles examinableFiles() {

@@ -1,24 +1,42 @@
 package dev.quorate.manager.node;
 
 import dev.quorate.manager.apply.HostClaims;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.Observer;
 import dev.quorate.manager.observe.data.DataDiagnosis;
+import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/// Inspects and changes etcd on the nodes of an adopted cluster. No call changes the content of a
-/// file of the owner, and each can be interrupted and repeated.
+/// Inspects and changes etcd on the nodes or pods of an adopted cluster. No call changes the
+/// content of a file of the owner, and each can be interrupted and repeated.
 ///
 /// Every method throws [dev.quorate.OperatorException] if the node is unreachable or refuses, or if
 /// Quorate does not fully understand its installation.
-public interface NodeHosts extends HostClaims.Tokens, DataDiagnosis.Source {
-    /// Returns within seconds, even if the node's disk hangs.
+public interface NodeHosts extends HostClaims.Tokens, DataDiagnosis.Source, AutoCloseable {
+    /// Begins an observation, and returns the hosts to inspect. Those of a StatefulSet are its
+    /// pods.
+    ///
+    /// @param api the cluster according to etcd's API, just observed
+    default List<HostSpec> hosts(ExternalSpec access, ClusterView api, Observer.Purpose purpose)
+            throws IOException, InterruptedException {
+        return access.hosts();
+    }
+
+    /// Returns within seconds, even if the node's disk hangs. Only a change waits longer, for the
+    /// volume of a blocked pod.
     NodeFacts inspect(HostSpec host) throws IOException, InterruptedException;
 
     /// Stops etcd, and keeps systemd or the kubelet from starting it, also after a reboot.
     void stop(HostSpec host) throws IOException, InterruptedException;
+
+    /// Like [#stop], but counts a pod as stopped if its node does not confirm that in time.
+    default void stopOrAbandon(HostSpec host) throws IOException, InterruptedException {
+        stop(host);
+    }
 
     /// Moves the member's data and its log out of the way. Refused unless etcd is blocked.
     ///
@@ -35,4 +53,8 @@ public interface NodeHosts extends HostClaims.Tokens, DataDiagnosis.Source {
 
     /// Returns the last lines of etcd's output, newest last.
     List<String> log(HostSpec host, int linesMax) throws IOException, InterruptedException;
+
+    /// Removes anything that was started in order to reach the data. Blocks remain.
+    @Override
+    default void close() {}
 }

@@ -47,6 +47,7 @@ public final class NodeObserver {
 
     private final StoredClusterState state;
     private final Etcd etcd;
+    private final NodeHosts nodes;
     private final DataDiagnosis diagnosis;
     private final FanOut fanOut;
     private final Clock clock;
@@ -61,6 +62,7 @@ public final class NodeObserver {
             Clock clock) {
         this.state = state;
         this.etcd = etcd;
+        this.nodes = nodes;
         this.diagnosis = diagnosis;
         this.fanOut = fanOut;
         this.clock = clock;
@@ -78,17 +80,18 @@ public final class NodeObserver {
             throws IOException, InterruptedException {
 
         NodeRecords records = NodeRecords.read(state);
-        boolean listIsCertain = api.speaksFor(access.hosts().size());
+        List<HostSpec> targets = nodes.hosts(access, api, purpose);
+        boolean listIsCertain = api.speaksFor(targets.size());
         var obsolete = new HashMap<>(records.obsolete());
         List<Inspection> inspected =
-                fanOut.map(access.hosts(), host -> inspections.of(host, api, purpose));
+                fanOut.map(targets, host -> inspections.of(host, api, purpose));
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
         var hosts = new ArrayList<HostView>();
         var serving = new HashMap<String, Served>();
         for (int i = 0; i < inspected.size(); i++) {
-            HostSpec host = access.hosts().get(i);
+            HostSpec host = targets.get(i);
             Inspection inspection = inspected.get(i);
             if (inspection.facts().isEmpty()) {
                 hosts.add(uninspected(host, inspection.problem().orElseThrow(), api, records));
@@ -236,7 +239,8 @@ public final class NodeObserver {
                                 Optional.empty(),
                                 false,
                                 false,
-                                false));
+                                false),
+                        Optional.empty());
         return new HostView(
                         host,
                         false,

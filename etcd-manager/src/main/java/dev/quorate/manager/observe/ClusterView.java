@@ -190,6 +190,31 @@ public record ClusterView(
                 .orElse(0);
     }
 
+    /// Returns whether a silent node or pod may have committed writes that the responding members
+    /// lack. Members that have lost their data can bootstrap again, with the same IDs. Their
+    /// clients may soon take them past the old index, but the member of this pod has then never
+    /// served in their cluster.
+    public boolean lacksWritesOf(HostView host) {
+        // A learner has only the leader's entries, and may have received some since the probes.
+        boolean learnersLog =
+                learners().stream().anyMatch(learner -> host.hasLogOf(learner.member().id()));
+        if (learnersLog || host.answered().isPresent() || host.data() == HostView.Data.NONE) {
+            return false;
+        }
+        long reached = host.requireNode().contents().reachedIndex();
+        boolean neverServed =
+                memberAt(host.peerUrl())
+                        .map(MemberView::member)
+                        .filter(member -> !member.learner() && member.clientUrls().isEmpty())
+                        .isPresent();
+        // A bootstrap and a restore commit one entry for each member.
+        boolean servedBefore =
+                host.requireNode().pod().isPresent()
+                        && !host.hasLogOf(MemberId.NONE)
+                        && reached > members.size();
+        return reached > appliedIndexMax() || (neverServed && servedBefore);
+    }
+
     /// Returns the status of every endpoint that responded, even if there is no member list.
     public List<Answered> answers() {
         return Stream.concat(

@@ -276,6 +276,11 @@ public record HostView(
         return spec.name();
     }
 
+    /// Returns the name of an adopted host for messages, such as `node cp1` or `pod etcd-0`.
+    public String label() {
+        return requireNode().kind() + " " + name();
+    }
+
     public boolean running() {
         return runningSince.isPresent();
     }

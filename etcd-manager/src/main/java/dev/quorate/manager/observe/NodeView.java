@@ -5,20 +5,24 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
+import java.time.Duration;
 import java.util.Optional;
 
-/// Describes a node of an adopted cluster, beyond the [HostView] that every host has.
+/// Describes a node or a pod of an adopted cluster, beyond the [HostView] that every host has.
 ///
 /// @param member the name that the owner's settings give the member
 /// @param peerUrl empty if the node cannot be inspected and matches no member
 /// @param setup empty if the node cannot be inspected
+/// @param pod present if the host is the pod of a StatefulSet, and Kubernetes has answered
 public record NodeView(
         String member,
         String peerUrl,
         Optional<Setup> setup,
         Activity activity,
         Contents contents,
-        Obstacles obstacles) {
+        Obstacles obstacles,
+        Optional<PodView> pod) {
+
     /// The state of etcd under systemd or the kubelet.
     public enum Activity {
         /// etcd runs, or is restarted each time that it exits.
@@ -65,7 +69,14 @@ public record NodeView(
     }
 
     /// A cluster that has its own quorum.
-    public record Separate(int members, long appliedIndex, long revision) {}
+    public record Separate(int members, long appliedIndex, long revision) {
+        /// Returns whether this may be the cluster to keep, instead of the observed one.
+        public boolean mayBeAheadOf(ClusterView other) {
+            return members > 1
+                    || appliedIndex >= other.appliedIndexMax()
+                    || revision > other.revision();
+        }
+    }
 
     /// @param inspection why the node cannot be inspected
     /// @param otherOwner why this manager must not change the cluster's members
@@ -81,11 +92,78 @@ public record NodeView(
             boolean runsKubeadm,
             boolean claimed) {}
 
+    /// Describes the pod of a StatefulSet. Reading its volume takes a Job, so the volume is read
+    /// only while the pod fails or is blocked.
+    ///
+    /// @param state the pod's state in words, such as `CrashLoopBackOff after 7 restarts`
+    /// @param volumeProblem why the volume was not read, although the pod fails or is blocked
+    /// @param unfit why Quorate cannot repair this pod now, such as a rollout or a missing right
+    /// @param survivor whether a quorum recovery has blocked the pod. Other pods may then destroy
+    ///   its data when it starts.
+    /// @param stopHook whether a command runs before etcd is stopped. That of Bitnami's charts
+    ///   before version 11 removes the member.
+    /// @param startMax how long a learner may run before a probe kills it
+    /// @param kubectl the start of a kubectl command for the pod's namespace
+    public record PodView(
+            String name,
+            String state,
+            boolean volumeRead,
+            Optional<Problem> volumeProblem,
+            Optional<Problem> unfit,
+            boolean survivor,
+            boolean stopHook,
+            Optional<Duration> startMax,
+            String kubectl) {
+        /// Keeps a deleted pod's name taken, so that the StatefulSet starts no successor.
+        public static final String FINALIZER = "quorate.dev/blocked";
+
+        /// Returns the command that releases a pod without any check.
+        public static Remedy release(String kubectl, String pod) {
+            return Remedy.shell(
+                    "%s patch pod %s -p '{\"metadata\":{\"$deleteFromPrimitiveList/finalizers\":[\"%s\"]}}'"
+                            .formatted(kubectl, pod, FINALIZER));
+        }
+
+        /// See [#release(String, String)].
+        public Remedy release() {
+            return release(kubectl, name);
+        }
+
+        /// Returns a kubectl command in the pod's namespace.
+        public Remedy kubectl(String arguments) {
+            return Remedy.shell("%s %s".formatted(kubectl, arguments));
+        }
+
+        private PodView afterStep() {
+            return new PodView(
+                    name,
+                    state,
+                    true,
+                    Optional.empty(),
+                    unfit,
+                    survivor,
+                    stopHook,
+                    startMax,
+                    kubectl);
+        }
+    }
+
     /// An error as a value.
     public record Problem(ErrorCode code, String text, Remedy remedy) {
         public static Problem of(OperatorException error) {
             return new Problem(error.code(), error.problem(), error.remedy());
         }
+    }
+
+    /// Returns whether nothing is known about the data. The host then counts as having data of no
+    /// known member.
+    public boolean unread() {
+        return pod.filter(at -> !at.volumeRead()).isPresent();
+    }
+
+    /// Returns `pod` or `node`, for messages.
+    public String kind() {
+        return pod.isPresent() ? "pod" : "node";
     }
 
     public boolean blocked() {
@@ -99,28 +177,51 @@ public record NodeView(
 
     /// Returns the node after a start or a stop, for a preview.
     public NodeView after(Activity next) {
-        return new NodeView(member, peerUrl, setup, next, Contents.NONE, obstacles);
+        return new NodeView(
+                member,
+                peerUrl,
+                setup,
+                next,
+                Contents.NONE,
+                obstacles,
+                pod.map(PodView::afterStep));
     }
 
     /// Returns clauses for a plan, each after a semicolon.
     public String notesOnStop() {
-        Setup owner = setup.orElseThrow();
-        var notes =
-                new StringBuilder(
-                        owner.staticPod()
-                                ? "; this restarts the kubelet, and moves etcd's manifest to"
-                                        + " .quorate-stopped until Quorate starts etcd"
-                                : "; a drop-in blocks the unit until Quorate starts it");
-        if (contents.separate().isPresent()) {
-            notes.append(
-                    "; the node serves a separate cluster, whose writes will be only in the"
-                            + " quarantine");
+        var notes = new StringBuilder("; " + howToBlock());
+        if (pod.filter(PodView::stopHook).isPresent()) {
+            notes.append("; its stop hook runs, and may remove the member");
         }
-        if ((contents.separate().isPresent() || contents.emptied()) && !owner.runsApi()) {
+        contents.separate().ifPresent(own -> notes.append("; " + describe(own)));
+        if ((contents.separate().isPresent() || contents.emptied())
+                && !setup.orElseThrow().runsApi()) {
             notes.append(
                     "; restart the clients that may have cached its data, such as API servers");
         }
         return notes.toString();
+    }
+
+    private String howToBlock() {
+        if (pod.isPresent()) {
+            return "this deletes the pod, and a finalizer keeps Kubernetes from creating the next"
+                    + " one until Quorate starts etcd";
+        }
+        if (setup.orElseThrow().staticPod()) {
+            return "this restarts the kubelet, and moves etcd's manifest to .quorate-stopped until"
+                    + " Quorate starts etcd";
+        }
+        return "a drop-in blocks the unit until Quorate starts it";
+    }
+
+    private String describe(Separate own) {
+        // An empty etcd has revision 1.
+        String writes =
+                own.revision() > 1
+                        ? "has accepted writes up to revision " + own.revision()
+                        : "has accepted no write so far";
+        return "the %s serves a separate cluster, whose writes will be only in the quarantine; it %s"
+                .formatted(kind(), writes);
     }
 
     /// Returns what the operator must know about a start, in the form of [#notesOnStop].

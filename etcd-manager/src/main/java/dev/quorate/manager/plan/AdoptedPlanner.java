@@ -32,9 +32,27 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
                         .map(Decision.class::cast)
                         .or(checks()::awaitScripts)
                         .orElseGet(this::decide);
+        if (next instanceof Decision.Proceed proceed
+                && proceed.step() instanceof PlanStep.StartMember start) {
+            next = unsafeRelease(start).orElse(next);
+        }
         return next instanceof Decision.Proceed
                 ? PlanResult.only(next)
                 : PlanResult.clearingOthers(next);
+    }
+
+    /// Refuses to release a pod among members that may have started empty. It would adopt their
+    /// log, or its start script would delete its data.
+    private Optional<Decision> unsafeRelease(PlanStep.StartMember start) {
+        HostView host = context.view().host(start.host()).orElseThrow();
+        if (host.requireNode().pod().isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<Refuse> obstacle = NodeChecks.uninspected(host);
+        if (obstacle.isEmpty() && context.view().quorum().held()) {
+            obstacle = checks().ahead(host);
+        }
+        return obstacle.map(context::refuseOrWait);
     }
 
     private NodeChecks checks() {
@@ -56,9 +74,12 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
             case Intent.Defragment defragment -> new DefragPlanner(context, defragment).decide();
             case Intent.Start(var hosts) -> start(hosts);
             case Intent.Stop(var hosts, var accepted) ->
-                    unusable(hosts).orElseGet(() -> processes.stop(hosts, accepted));
+                    unusable(hosts)
+                            .or(() -> stopHook(hosts))
+                            .orElseGet(() -> processes.stop(hosts, accepted));
             case Intent.Restart(var hosts, var accepted) ->
                     unusable(hosts)
+                            .or(() -> stopHook(hosts))
                             .or(() -> unblock(hosts))
                             .orElseGet(() -> processes.restart(hosts, accepted));
             case Intent.Create _,
@@ -129,6 +150,13 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
         return Optional.empty();
     }
 
+    private Optional<Decision> stopHook(List<String> hosts) {
+        return named(hosts)
+                .flatMap(host -> checks().stopHook(host).stream())
+                .findFirst()
+                .map(Decision.class::cast);
+    }
+
     /// Plans the start of these nodes. A lost node must not keep the others down, so it is reported
     /// last.
     private Decision start(List<String> hosts) {
@@ -184,7 +212,8 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
         }
         Optional<HostView> host = member.host().filter(HostView::reachable);
         if (host.isPresent()) {
-            return checks().mismatch(host.get())
+            return NodeChecks.uninspected(host.get())
+                    .or(() -> checks().mismatch(host.get()))
                     .or(() -> checks().ahead(host.get()))
                     .map(context::refuseOrWait)
                     .or(() -> context.yieldLeadership(member, reason))

@@ -2,6 +2,7 @@ package dev.quorate.manager.plan;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.observe.ClusterView;
@@ -58,9 +59,10 @@ record NodeChecks(PlanContext context) {
         if (!context.operation().intent().concernsHosts()) {
             return Optional.empty();
         }
-        if (view().members().stream()
-                .flatMap(seen -> seen.member().peerUrls().stream())
-                .anyMatch(POD_URL.asMatchPredicate())) {
+        if (!context.spec().isStatefulSet()
+                && view().members().stream()
+                        .flatMap(seen -> seen.member().peerUrls().stream())
+                        .anyMatch(POD_URL.asMatchPredicate())) {
             return refuse(
                     ErrorCode.NOT_APPLICABLE,
                     "the members are pods, whose operator or chart manages the membership",
@@ -72,18 +74,18 @@ record NodeChecks(PlanContext context) {
                 .map(NodeChecks::refusal);
     }
 
-    /// Waits while a script is running on any node. The script of a killed command may be about to
-    /// stop a member that still looks healthy.
+    /// Waits while a script is running on any node, or a pod is stopping. The script of a killed
+    /// command may be about to stop a member that still looks healthy.
     Optional<Decision> awaitScripts() {
         return anyNode(NodeView.Obstacles::changing)
                 .map(host ->
                         context.waitFor(
-                                "waiting for an earlier change on node %s to end"
-                                        .formatted(host.name()),
+                                "waiting for an earlier change on %s to end"
+                                        .formatted(host.label()),
                                 PlanContext.TIMEOUT,
                                 new Refuse(
                                         ErrorCode.BUSY,
-                                        "an earlier change is still running on node " + host.name(),
+                                        "an earlier change is still running on " + host.label(),
                                         Remedy.repeat())));
     }
 
@@ -145,9 +147,13 @@ record NodeChecks(PlanContext context) {
                     ErrorCode.QUORUM_MARGIN,
                     "cannot replace a member of a cluster with %s: it has no quorum without that member"
                             .formatted(Text.count(voters, "voter")),
-                    command(Subcommand.MEMBER_ADD)
-                            .with("HOST")
-                            .comment("first, until there are 3 voters"));
+                    context.spec().isStatefulSet()
+                            ? command(Subcommand.CLUSTER_STATUS)
+                                    .comment(
+                                            "shows any pod without a member; repair that one first")
+                            : command(Subcommand.MEMBER_ADD)
+                                    .with("HOST")
+                                    .comment("first, until there are 3 voters"));
         }
         if (old.isEmpty() && voters >= VOTERS_MAX) {
             return refuse(
@@ -188,7 +194,13 @@ record NodeChecks(PlanContext context) {
     }
 
     static Optional<Refuse> uninspected(HostView host) {
-        return host.requireNode().obstacles().inspection().map(NodeChecks::refusal);
+        NodeView node = host.requireNode();
+        // An unread volume is no obstacle before the block, which may be what frees it.
+        Optional<NodeView.Problem> volume =
+                node.blocked()
+                        ? node.pod().flatMap(NodeView.PodView::volumeProblem)
+                        : Optional.empty();
+        return node.obstacles().inspection().or(() -> volume).map(NodeChecks::refusal);
     }
 
     /// Refuses a node whose settings name one member, while it runs another one or none.
@@ -247,6 +259,12 @@ record NodeChecks(PlanContext context) {
 
     private Optional<Refuse> otherLearner(HostView host) {
         for (MemberView learner : view().learners()) {
+            // Quorate's pod may have lost its journal. The operator has named this pod, and its
+            // data is compared.
+            if (context.spec().isStatefulSet()
+                    && learner.member().peerUrls().contains(host.peerUrl())) {
+                continue;
+            }
             Optional<ClusterHistory.Join> join = context.history().joinOf(learner.member());
             if (join.isEmpty()) {
                 return Optional.of(new LearnerPlanner(context).unexpected(learner));
@@ -270,14 +288,12 @@ record NodeChecks(PlanContext context) {
     /// Refuses to discard data that may be newer than the cluster's.
     Optional<Refuse> ahead(HostView host) {
         NodeView node = host.requireNode();
-        long index = view().appliedIndexMax();
+        if (node.pod().isPresent()) {
+            return podAhead(host);
+        }
+
         Optional<NodeView.Separate> separate = node.contents().separate();
-        if (separate.filter(
-                        own ->
-                                own.members() > 1
-                                        || own.appliedIndex() >= index
-                                        || own.revision() > view().revision())
-                .isPresent()) {
+        if (separate.filter(own -> own.mayBeAheadOf(view())).isPresent()) {
             return refuse(
                     ErrorCode.SPLIT_BRAIN,
                     "node %s serves a separate cluster that has other members or is not behind, so it may have the writes to keep"
@@ -303,14 +319,7 @@ record NodeChecks(PlanContext context) {
                             .comment("if nothing uses that etcd")
                             .then(Remedy.RETRY));
         }
-        // A learner has only the leader's entries, and may have received some since the probes.
-        boolean learnersLog =
-                view().learners().stream()
-                        .anyMatch(learner -> host.hasLogOf(learner.member().id()));
-        if (!learnersLog
-                && host.answered().isEmpty()
-                && host.data() != HostView.Data.NONE
-                && node.contents().reachedIndex() > index) {
+        if (view().lacksWritesOf(host)) {
             String directory = node.setup().orElseThrow().dataDir();
             return refuse(
                     ErrorCode.MEMBER_AHEAD,
@@ -326,6 +335,56 @@ record NodeChecks(PlanContext context) {
                             .then(command(Subcommand.MEMBER_REPLACE).with(host.name())));
         }
         return Optional.empty();
+    }
+
+    /// Like [#ahead]. Nobody can move files on the volume of a blocked pod, so this has an
+    /// override.
+    private Optional<Refuse> podAhead(HostView host) {
+        if (context.operation().intent().waives(SafetyCheck.DIFFERENT_DATA)) {
+            return Optional.empty();
+        }
+        Remedy discard =
+                command(Subcommand.MEMBER_REPLACE)
+                        .with(host.name())
+                        .overriding(SafetyCheck.DIFFERENT_DATA)
+                        .comment("only if the other pods have the data to keep");
+        if (host.requireNode()
+                .contents()
+                .separate()
+                .filter(own -> own.mayBeAheadOf(view()))
+                .isPresent()) {
+            return refuse(
+                    ErrorCode.SPLIT_BRAIN,
+                    "pod %s serves a separate cluster that has other members or is not behind, so it may have the writes to keep"
+                            .formatted(host.name()),
+                    Remedy.check("compare the data of both clusters").then(discard));
+        }
+        if (view().lacksWritesOf(host)) {
+            return refuse(
+                    ErrorCode.MEMBER_AHEAD,
+                    "pod %s may have the only copy of acknowledged writes: its data has reached Raft index %d, and the other pods may have started empty"
+                            .formatted(host.name(), host.requireNode().contents().reachedIndex()),
+                    command(Subcommand.DR_RECOVER_QUORUM)
+                            .comment("compares the volumes, and asks before it replaces data")
+                            .or(discard));
+        }
+        return Optional.empty();
+    }
+
+    /// Refuses to stop a pod that is meant to start again with its data, if that may remove its
+    /// member.
+    Optional<Refuse> stopHook(HostView host) {
+        if (host.requireNode().hasBlock()
+                || host.requireNode().pod().filter(NodeView.PodView::stopHook).isEmpty()) {
+            return Optional.empty();
+        }
+        return refuse(
+                ErrorCode.UNSAFE,
+                "cannot stop pod %s: it has a stop hook, which may remove its member from the cluster"
+                        .formatted(host.name()),
+                command(Subcommand.MEMBER_REPLACE)
+                        .with(host.name())
+                        .comment("gives the pod a new member"));
     }
 
     /// Returns the further obstacles for the daemon, which acts only on certain evidence and never

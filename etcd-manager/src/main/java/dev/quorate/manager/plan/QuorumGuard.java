@@ -7,6 +7,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.plan.model.Decision;
@@ -51,7 +52,9 @@ record QuorumGuard(String cluster, ClusterView view) {
 
     private Optional<Decision> stopBefore(RemoveMember removal, String reason) {
         MemberView member = view.member(removal.id()).orElseThrow();
-        if (member.isUnstartedLearner()) {
+        // The start script of a pod may answer any removal by deleting the data and adding a voter.
+        boolean inPod = member.host().flatMap(HostView::node).flatMap(NodeView::pod).isPresent();
+        if (member.isUnstartedLearner() && !inPod) {
             return Optional.empty();
         }
         Optional<HostView> host = member.host().filter(HostView::reachable);

@@ -24,8 +24,8 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
 
-/// Gives a node of an adopted cluster a new member, with the same name and the owner's unchanged
-/// settings:
+/// Gives a node or a pod of an adopted cluster a new member, with the same name and the owner's
+/// unchanged settings:
 ///
 /// 1. Stop and block etcd, and remove the old member. [QuorumGuard] enforces this order.
 /// 2. Quarantine the data.
@@ -102,8 +102,8 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
         String cluster = context.spec().name();
         return new Refuse(
                 ErrorCode.JOIN_FAILED,
-                "the new member on node %s failed to join after %d starts, and was removed; etcd stays stopped there"
-                        .formatted(host.name(), progress().learnerStarts()),
+                "the new member on %s failed to join after %d starts, and was removed; etcd stays stopped there"
+                        .formatted(host.label(), progress().learnerStarts()),
                 Subcommand.MEMBER_LOGS
                         .on(cluster)
                         .with(host.name())
@@ -141,8 +141,10 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
                         .check(
                                 new PlanStep.QuarantineData(
                                         host.name(), node().member(), "replaced"),
-                                "the old data stays in %s/quarantine-*"
-                                        .formatted(setup().dataDir())));
+                                node().pod().isPresent()
+                                        ? "the old data stays on the volume, in quarantine-*"
+                                        : "the old data stays in %s/quarantine-*"
+                                                .formatted(setup().dataDir())));
     }
 
     private Decision add() {
@@ -159,6 +161,13 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
     private Decision join(MemberView learner) {
         var learners = new LearnerPlanner(context);
         RejoinProgress progress = progress();
+        if (node().unread()) {
+            // Only a released pod has an unread volume. If it has no log of the learner, the wait
+            // ends.
+            return node().hasBlock()
+                    ? block("an earlier stop was interrupted").orElseThrow()
+                    : learners.promote(learner);
+        }
         if (!host.hasLogOf(learner.member().id())) {
             String reason = "etcd must not run without the learner's log";
             // An ID that may have acknowledged entries never gets a second log.
@@ -199,11 +208,16 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
 
     private Decision start() {
         String reason = "a learner does not count toward quorum";
-        Duration limit = setup().staticPod() ? POD_START_MAX : UNIT_START_MAX;
-        if (context.transferTime().compareTo(limit) > 0) {
+        Optional<Duration> limit =
+                startMax().filter(allowed -> context.transferTime().compareTo(allowed) > 0);
+        if (limit.isPresent()) {
             reason +=
-                    "; on a slow network, the transfer can exceed the %s that etcd has to start by default"
-                            .formatted(Text.duration(limit));
+                    "; on a slow network, the transfer can exceed the %s that etcd has to start %s"
+                            .formatted(
+                                    Text.duration(limit.get()),
+                                    node().pod().isPresent()
+                                            ? "before a probe kills it"
+                                            : "by default");
         }
         return context.guard()
                 .check(
@@ -212,6 +226,13 @@ record RejoinPlanner(PlanContext context, HostView host, MemberId old) {
                                 PlanContext.memberOf(host),
                                 new PlanStep.StartMode.Resume()),
                         reason);
+    }
+
+    private Optional<Duration> startMax() {
+        if (node().pod().isPresent()) {
+            return node().pod().get().startMax();
+        }
+        return Optional.of(setup().staticPod() ? POD_START_MAX : UNIT_START_MAX);
     }
 
     /// Waits for the promoted member to be healthy, and compares its data with another voter's.

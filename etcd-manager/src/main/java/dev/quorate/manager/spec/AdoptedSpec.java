@@ -43,7 +43,7 @@ public record AdoptedSpec(
 
     @Override
     public boolean repairsAutomatically() {
-        return can(Capability.CHANGE_MEMBERS) && replacement.automatic();
+        return can(Capability.REPAIR_AUTOMATICALLY) && replacement.automatic();
     }
 
     @Override
@@ -72,13 +72,19 @@ public record AdoptedSpec(
             return Set.of(
                     Capability.CHANGE_MEMBER_LIST,
                     Capability.CHANGE_MEMBERS,
+                    Capability.REPAIR_AUTOMATICALLY,
                     Capability.REPLACE_DATA,
                     Capability.RECOVER_QUORUM);
+        }
+        if (access.statefulSet().isPresent()) {
+            return Set.of(
+                    Capability.CHANGE_MEMBER_LIST,
+                    Capability.CHANGE_MEMBERS,
+                    Capability.REPLACE_DATA);
         }
         if (!access.installation().managesMembers()) {
             return Set.of(Capability.CHANGE_MEMBER_LIST);
         }
-        // Kubernetes restarts the pods of a StatefulSet, and the runbook has its quorum recovery.
-        return access.statefulSet().isPresent() ? Set.of(Capability.REPLACE_DATA) : Set.of();
+        return Set.of();
     }
 }

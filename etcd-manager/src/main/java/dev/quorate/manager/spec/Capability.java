@@ -6,8 +6,11 @@ package dev.quorate.manager.spec;
 public enum Capability {
     /// Promote a learner and remove a member, through etcd's API.
     CHANGE_MEMBER_LIST,
-    /// Start, stop, add and replace single members, by command or automatically.
+    /// Start, stop, add and replace single members by command.
     CHANGE_MEMBERS,
+    /// Let the daemon repair members. It never repairs pods, whose start scripts also change
+    /// members.
+    REPAIR_AUTOMATICALLY,
     /// Replace the data of all members: an in-place restore and its undo.
     REPLACE_DATA,
     /// Read the data of surviving members, and rebuild the cluster from it.

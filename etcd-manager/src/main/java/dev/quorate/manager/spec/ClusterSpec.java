@@ -252,4 +252,9 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
     default Optional<HostSpec> host(String hostName) {
         return hosts().stream().filter(host -> host.name().equals(hostName)).findFirst();
     }
+
+    /// Returns whether the members are the pods of a StatefulSet that the spec names.
+    default boolean isStatefulSet() {
+        return this instanceof AdoptedSpec adopted && adopted.access().statefulSet().isPresent();
+    }
 }

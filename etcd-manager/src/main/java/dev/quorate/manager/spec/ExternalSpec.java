@@ -305,7 +305,17 @@ public record ExternalSpec(
 
     /// Returns the refusal of a command that needs a capability which this cluster does not have.
     public OperatorException lacks(Capability wanted, String cluster) {
-        if (wanted != Capability.CHANGE_MEMBERS || installation.managesMembers()) {
+        if (wanted == Capability.REPAIR_AUTOMATICALLY && statefulSet.isPresent()) {
+            return ErrorCode.NOT_APPLICABLE.error(
+                    "cluster \"%s\" is a StatefulSet, which has no automatic repair, because its start scripts may also change members"
+                            .formatted(cluster),
+                    Subcommand.CLUSTER_STATUS
+                            .on(cluster)
+                            .comment("shows the command that repairs a pod"));
+        }
+        boolean needsHosts =
+                wanted == Capability.CHANGE_MEMBERS || wanted == Capability.REPAIR_AUTOMATICALLY;
+        if (!needsHosts || installation.managesMembers()) {
             return notManaged(cluster);
         }
         return ErrorCode.NOT_APPLICABLE.error(

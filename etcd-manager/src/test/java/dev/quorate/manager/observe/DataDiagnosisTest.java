@@ -216,7 +216,8 @@ class DataDiagnosisTest {
                                 Optional.empty(),
                                 false,
                                 false,
-                                true)));
+                                true),
+                        Optional.empty()));
     }
 
     private DataDiagnosis diagnosis(FanOut fanOut) {

@@ -286,6 +286,7 @@ public final class ModelNode {
                 new NodeFacts.Log(host.writer(), host.logEnd(), 0, false),
                 machine.token,
                 runsScript,
-                runsKubeadm);
+                runsKubeadm,
+                Optional.empty());
     }
 }

@@ -23,8 +23,8 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
-/// Interprets the output of `inspect_member` in `member.sh`.
-record NodeReport(Map<String, String> values) {
+/// Interprets the output of `inspect_member` in `member.sh`, and of `inspect` in `volume.sh`.
+public record NodeReport(Map<String, String> values) {
     /// The log index up to which a restore explains data that is behind what the member had
     /// applied. The first segment can show a restore for millions of entries, and would hide later
     /// rollbacks.
@@ -32,7 +32,9 @@ record NodeReport(Map<String, String> values) {
 
     private static final int LOG_START_BYTES = 1 << 20;
 
-    static NodeReport parse(String output) {
+    private static final String MALFORMED = "the output of the script is malformed";
+
+    public static NodeReport parse(String output) {
         var values = new HashMap<String, String>();
         output.lines()
                 .map(line -> line.split("=", 2))
@@ -43,18 +45,33 @@ record NodeReport(Map<String, String> values) {
 
     /// @throws IOException if the output is malformed
     NodeFacts facts(NodeFacts.Settings settings) throws IOException {
+        Data data = data(Stream.of(value("dataMount"), value("logMount")).distinct().toList());
         try {
-            DataFiles files = DataFiles.parse(ExternalNode.decoded(value("files")));
             return new NodeFacts(
                     settings,
                     service(),
-                    storage(files),
-                    log(files),
+                    data.storage(),
+                    data.log(),
                     FencingToken.parse(value("token")),
                     values.containsKey("changing"),
-                    values.containsKey("kubeadm"));
+                    values.containsKey("kubeadm"),
+                    Optional.empty());
         } catch (IllegalArgumentException malformed) {
-            throw new IOException("the output of the script is malformed", malformed);
+            throw new IOException(MALFORMED, malformed);
+        }
+    }
+
+    /// The part of the facts that the files show.
+    public record Data(NodeFacts.Storage storage, NodeFacts.Log log) {}
+
+    /// @param mounts the names of the volumes
+    /// @throws IOException if the output is malformed
+    public Data data(List<String> mounts) throws IOException {
+        try {
+            DataFiles files = DataFiles.parse(ExternalNode.decoded(value("files")));
+            return new Data(storage(files, mounts), log(files));
+        } catch (IllegalArgumentException malformed) {
+            throw new IOException(MALFORMED, malformed);
         }
     }
 
@@ -70,11 +87,11 @@ record NodeReport(Map<String, String> values) {
                 FailureClassifier.classify(lastRun));
     }
 
-    private NodeFacts.Storage storage(DataFiles files) {
+    private NodeFacts.Storage storage(DataFiles files, List<String> mounts) {
         return new NodeFacts.Storage(
                 HostView.Data.valueOf(value("data")),
                 files,
-                Stream.of(value("dataMount"), value("logMount")).distinct().toList(),
+                mounts,
                 Long.parseLong(value("dataFree")),
                 Long.parseLong(value("logFree")),
                 !values.containsKey("readOnly"));

@@ -5,6 +5,7 @@ import dev.quorate.manager.spec.StatefulSetSpec;
 import tools.jackson.databind.JsonNode;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -18,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The settings of one etcd pod, from the StatefulSet's template. The pod need not exist. Methods
-/// throw [IllegalArgumentException] with the reason why the pod cannot be restored.
+/// throw [IllegalArgumentException] with the reason why Quorate cannot use the pod.
 ///
 /// @param variables the container's environment; a value with `$` is unknown
 record EtcdPod(
@@ -27,6 +28,10 @@ record EtcdPod(
         JsonNode set,
         JsonNode container,
         Map<String, String> variables) {
+    /// Matches a command line with which each start would remove all other members.
+    static final String FORCES_NEW_CLUSTER = "(?s).*-force-new-cluster(?!=false).*";
+
+    private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
     private static final Pattern REFERENCE = Pattern.compile("\\$\\(([-.\\w]+)\\)");
     private static final Pattern SHELL_VARIABLE = Pattern.compile("\\$\\{?(\\w+)}?");
     private static final String UNKNOWN = "$?";
@@ -93,6 +98,43 @@ record EtcdPod(
         return syntax.matcher(text)
                 .replaceAll(found ->
                         Matcher.quoteReplacement(variables.getOrDefault(found.group(1), UNKNOWN)));
+    }
+
+    Optional<String> versionInTag() {
+        return TAG.matcher(container.path("image").asString(""))
+                .results()
+                .map(tag -> tag.group(1))
+                .findFirst();
+    }
+
+    String containerName() {
+        return container.path("name").asString("");
+    }
+
+    /// Returns whether a command or a request precedes each stop of etcd. Its effect is unknown.
+    boolean hasStopHook() {
+        JsonNode hook = container.at("/lifecycle/preStop");
+        String command =
+                hook.at("/exec/command")
+                        .valueStream()
+                        .map(word -> word.asString(""))
+                        .collect(Collectors.joining(" "));
+        return hook.has("httpGet")
+                || (hook.has("exec") && !command.matches("(\\S*sh -c )?\\S*sleep \\d+"));
+    }
+
+    /// Returns how long etcd may fail its probes before the kubelet kills it. A learner fails most
+    /// of them.
+    Optional<Duration> startMax() {
+        JsonNode probe =
+                container.path(container.has("startupProbe") ? "startupProbe" : "livenessProbe");
+        if (!probe.isObject() || probe.has("tcpSocket")) {
+            return Optional.empty();
+        }
+        long failing =
+                probe.path("periodSeconds").asLong(10) * probe.path("failureThreshold").asLong(3);
+        return Optional.of(
+                Duration.ofSeconds(probe.path("initialDelaySeconds").asLong(0) + failing));
     }
 
     String commandLine() {

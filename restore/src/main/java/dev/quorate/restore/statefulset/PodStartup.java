@@ -215,6 +215,10 @@ final class PodStartup {
 
     /// Returns the end of a log, in a form that is safe to print.
     static List<String> lastLines(String log) {
+        return lastLines(log, LOG_LINES);
+    }
+
+    static List<String> lastLines(String log, int linesMax) {
         List<String> lines =
                 COLOR.matcher(log)
                         .replaceAll("")
@@ -223,6 +227,6 @@ final class PodStartup {
                         .filter(VARIABLE.asPredicate().negate())
                         .map(Text::printable)
                         .toList();
-        return lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size());
+        return lines.subList(Math.max(0, lines.size() - linesMax), lines.size());
     }
 }

@@ -3,6 +3,7 @@ package dev.quorate.restore.statefulset;
 import dev.quorate.Text;
 
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 import java.util.List;
 import java.util.Optional;
@@ -61,6 +62,15 @@ record PodStatus(String name, boolean ready, Optional<Fault> fault) {
                         .flatMap(container -> faultOf(name, container).stream())
                         .findFirst();
         return new PodStatus(name, ready, fault);
+    }
+
+    /// Returns the status of one container, or a missing node.
+    static JsonNode container(JsonNode pod, String name) {
+        return pod.at("/status/containerStatuses")
+                .valueStream()
+                .filter(container -> container.path("name").asString("").equals(name))
+                .findFirst()
+                .orElse(MissingNode.getInstance());
     }
 
     private static Optional<Fault> faultOf(String pod, JsonNode container) {

@@ -8,12 +8,22 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.stream.Stream;
 
-/// Asks the API server whether it would allow each request of an in-place restore. The chart's
-/// value `rbac.restoreStatefulSet` grants the same rights.
+/// Asks the API server whether it would allow each request of an in-place restore or a repair. The
+/// chart's value `rbac.restoreStatefulSet` grants the same rights.
 record RestoreRights(StatefulSetApi api, JsonNode set) {
     private static final String REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
+
+    private static final List<Right> VOLUME_RIGHTS =
+            List.of(
+                    new Right("get", "", "pods", "exec", ""),
+                    new Right("get", "batch", "jobs", "", ""),
+                    new Right("list", "batch", "jobs", "", ""),
+                    new Right("create", "batch", "jobs", "", ""),
+                    new Right("delete", "batch", "jobs", "", ""));
 
     /// @param name empty for all objects
     private record Right(
@@ -27,8 +37,22 @@ record RestoreRights(StatefulSetApi api, JsonNode set) {
     ///
     /// @throws dev.quorate.OperatorException with all missing rights
     void require() throws InterruptedException {
-        var missing = new ArrayList<String>();
-        for (Right right : needed()) {
+        require(needed());
+    }
+
+    /// Like [#require()], for blocking these pods and using their volumes.
+    void requireForBlocking(List<String> pods) throws InterruptedException {
+        var rights = new ArrayList<>(VOLUME_RIGHTS);
+        for (String pod : pods) {
+            Stream.of("get", "patch", "delete")
+                    .forEach(verb -> rights.add(new Right(verb, "", "pods", "", pod)));
+        }
+        require(rights);
+    }
+
+    private void require(List<Right> rights) throws InterruptedException {
+        var missing = new LinkedHashSet<String>();
+        for (Right right : rights) {
             if (!allows(right)) {
                 missing.add(right.text());
             }
@@ -52,12 +76,8 @@ record RestoreRights(StatefulSetApi api, JsonNode set) {
                         List.of(
                                 patchRight(),
                                 new Right("list", "", "pods", "", ""),
-                                new Right("get", "", "pods", "", name + "-0"),
-                                new Right("get", "", "pods", "exec", ""),
-                                new Right("get", "batch", "jobs", "", ""),
-                                new Right("list", "batch", "jobs", "", ""),
-                                new Right("create", "batch", "jobs", "", ""),
-                                new Right("delete", "batch", "jobs", "", "")));
+                                new Right("get", "", "pods", "", name + "-0")));
+        rights.addAll(VOLUME_RIGHTS);
         // With OrderedReady, the controller deletes no pod while an earlier one is not ready.
         if (!set.at("/spec/podManagementPolicy").asString("").equals("Parallel")) {
             rights.add(new Right("delete", "", "pods", "", name + "-0"));

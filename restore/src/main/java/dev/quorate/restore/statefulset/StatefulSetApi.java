@@ -13,9 +13,12 @@ import dev.quorate.restore.kubernetes.Kubeconfig;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -107,6 +110,19 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
                                 kubectl("get statefulsets")));
     }
 
+    /// Returns a reader of ConfigMaps that reads each of them once.
+    EtcdPod.ConfigMaps configMaps() {
+        var cache = new HashMap<String, JsonNode>();
+        return name -> {
+            if (!cache.containsKey(name)) {
+                cache.put(
+                        name,
+                        get("configmaps", name).orElse(MissingNode.getInstance()).path("data"));
+            }
+            return cache.getOrDefault(name, MissingNode.getInstance());
+        };
+    }
+
     /// @param query empty, or a query string
     List<JsonNode> list(String resource, String query) throws InterruptedException {
         return require(client.get(path(resource, "") + query)).path("items").valueStream().toList();
@@ -125,6 +141,21 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
                 "DELETE",
                 path(resource, name),
                 JsonNodeFactory.instance.objectNode().put("propagationPolicy", "Background"));
+    }
+
+    /// Deletes one pod, and not a successor with the same name.
+    ///
+    /// @param force whether to do without the confirmation of its kubelet
+    void deletePod(JsonNode pod, boolean force) throws InterruptedException {
+        ObjectNode options = JsonNodeFactory.instance.objectNode();
+        options.putObject("preconditions").put("uid", JobOwnership.uid(pod));
+        if (force) {
+            options.put("gracePeriodSeconds", 0);
+        }
+        Response response = client.send("DELETE", path("pods", name(pod)), options);
+        if (!response.notFound() && response.status() != 409) {
+            require(response);
+        }
     }
 
     KubeStream stream(String pod, String subresource, KubeStream.Receiver receiver)
@@ -148,8 +179,7 @@ public record StatefulSetApi(StatefulSetSpec spec, KubeClient client) implements
 
     OperatorException refusal(String reason, Remedy remedy) {
         return ErrorCode.STATEFULSET_INVALID.error(
-                "cannot restore StatefulSet %s in place: %s"
-                        .formatted(spec.label(), Text.printable(reason)),
+                "cannot use StatefulSet %s: %s".formatted(spec.label(), Text.printable(reason)),
                 remedy);
     }
 

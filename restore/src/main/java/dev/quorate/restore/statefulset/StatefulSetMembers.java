@@ -8,16 +8,13 @@ import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.MissingNode;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// A StatefulSet that can be restored in place, and its members. Reading it does not need etcd.
@@ -30,23 +27,11 @@ record StatefulSetMembers(
         List<Peer> peers,
         String clusterToken,
         Optional<EtcdVersion> version) {
-    private static final Pattern TAG = Pattern.compile(":v?(\\d+\\.\\d+\\.\\d+)[^/]*$");
 
     /// @throws dev.quorate.OperatorException if a restore would be unsafe or could not finish
     static StatefulSetMembers read(StatefulSetApi api, AdoptedCluster cluster, JsonNode set)
             throws IOException, InterruptedException {
-        var cache = new HashMap<String, JsonNode>();
-        EtcdPod.ConfigMaps configMaps =
-                name -> {
-                    if (!cache.containsKey(name)) {
-                        cache.put(
-                                name,
-                                api.get("configmaps", name)
-                                        .orElse(MissingNode.getInstance())
-                                        .path("data"));
-                    }
-                    return cache.getOrDefault(name, MissingNode.getInstance());
-                };
+        EtcdPod.ConfigMaps configMaps = api.configMaps();
         var first = EtcdPod.of(api.spec(), set, 0, configMaps);
         requireStoppable(api, first);
         try {
@@ -118,10 +103,10 @@ record StatefulSetMembers(
                                     new IllegalArgumentException(
                                             "neither etcd's member list nor --initial-cluster has a"
                                                     + " peer URL with the name of each pod"));
-            var tag = TAG.matcher(first.container().path("image").asString(""));
+            Optional<String> tag = first.versionInTag();
             var version =
-                    (tag.find()
-                                    ? Stream.of(tag.group(1))
+                    (tag.isPresent()
+                                    ? tag.stream()
                                     : known.stream().flatMap(member -> member.version().stream()))
                             .flatMap(text -> EtcdVersion.reported(text).stream())
                             .min(Comparator.naturalOrder());
@@ -177,7 +162,7 @@ record StatefulSetMembers(
                             "patch statefulset %s -p '{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Retain\"}}}'"
                                     .formatted(api.spec().name())));
         }
-        if (pod.commandLine().matches("(?s).*-force-new-cluster(?!=false).*")) {
+        if (pod.commandLine().matches(EtcdPod.FORCES_NEW_CLUSTER)) {
             throw api.refusal(
                     "it has --force-new-cluster, so each pod would start a cluster of its own",
                     api.kubectl(

@@ -43,11 +43,12 @@ final class VolumeJobs {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     /// Enough to pull the image and to attach a volume.
-    private static final Duration START_MAX = Duration.ofMinutes(5);
+    static final Duration START_MAX = Duration.ofMinutes(5);
 
     /// A Job without a pod by then was rejected by a quota or an admission rule.
     private static final Duration CREATE_MAX = Duration.ofMinutes(1);
 
+    private static final Duration DETACH_MAX = Duration.ofSeconds(30);
     private static final Duration CALL_MAX = Duration.ofHours(2);
 
     private final StatefulSetApi api;
@@ -136,7 +137,7 @@ final class VolumeJobs {
         var errors = new ByteArrayOutputStream();
         var status = new ByteArrayOutputStream();
         var channels = List.of(OutputStream.nullOutputStream(), out, errors, status);
-        var running = start(pod);
+        String running = start(pod, Deadline.after(START_MAX));
         var problem = "the connection was closed";
         try (var stream =
                         api.stream(
@@ -184,9 +185,8 @@ final class VolumeJobs {
     }
 
     /// Returns the name of the Job's running pod.
-    private String start(EtcdPod pod) throws InterruptedException {
+    String start(EtcdPod pod, Deadline deadline) throws InterruptedException {
         var job = jobName(pod);
-        var deadline = Deadline.after(START_MAX);
         try (var _ = Waiting.on("the pod of Job " + job)) {
             while (true) {
                 var own = ownJob(pod, job);
@@ -245,15 +245,17 @@ final class VolumeJobs {
                                             .formatted(name))
                             .then(
                                     api.kubectl(
-                                            "delete job %s  # unless another restore is running"
+                                            "delete job %s  # unless another restore or repair is running"
                                                     .formatted(name))));
         }
         return found;
     }
 
     private void create(EtcdPod pod, String name) throws InterruptedException {
-        var node =
-                api.get("pods", pod.name()).flatMap(it -> it.at("/spec/nodeName").stringValueOpt());
+        Optional<String> node =
+                api.get("pods", pod.name())
+                        .filter(it -> !PodBlocks.isAbandoned(it))
+                        .flatMap(it -> it.at("/spec/nodeName").stringValueOpt());
         created.add(name);
         JsonNode job = job(pod, name);
         node.ifPresent(it -> job.withObject("/spec/template/spec").put("nodeName", it));
@@ -355,13 +357,32 @@ final class VolumeJobs {
                 all
                         ? labeled("jobs").stream().map(StatefulSetApi::name).toList()
                         : List.copyOf(created);
-        for (var name : names) {
-            var response = api.delete("jobs", name);
-            if (!response.notFound()) {
-                api.require(response);
-            }
-            created.remove(name);
+        for (String name : names) {
+            delete(name);
         }
+    }
+
+    /// Deletes a pod's Job, whichever command has created it, and gives its pod some time to free
+    /// the volumes. etcd's pod may go to another node, where a volume that is in use cannot be
+    /// attached.
+    void free(EtcdPod pod) throws IOException, InterruptedException {
+        String job = jobName(pod);
+        delete(job);
+        var _ =
+                Deadline.after(DETACH_MAX)
+                        .await(
+                                POLL_INTERVAL,
+                                () ->
+                                        api.list("pods", "?labelSelector=job-name%3D" + job)
+                                                .isEmpty());
+    }
+
+    private void delete(String job) throws InterruptedException {
+        var response = api.delete("jobs", job);
+        if (!response.notFound()) {
+            api.require(response);
+        }
+        created.remove(job);
     }
 
     /// Returns whether a pod of these Jobs still has a volume attached.

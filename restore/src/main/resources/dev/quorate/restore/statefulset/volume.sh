@@ -10,6 +10,7 @@ home=${data%/*}
 [ "$data" != "$mount" ] && { [ -w "$home" ] || [ ! -e "$home" ]; } || home=$data
 logs=${wal%/*}
 logs=${logs:-$home}
+log_directory=${wal:-$data/member/wal}
 
 # The script of a killed run may still be running.
 lock() {
@@ -28,12 +29,12 @@ describe() {
 }
 
 facts() {
-    for directory in "$mount" "$data" "$data/member" "$data/member/snap" "${wal:-$data/member/wal}"; do
+    for directory in "$mount" "$data" "$data/member" "$data/member/snap" "$log_directory"; do
         [ ! -e "$directory" ] || { [ -r "$directory" ] && [ -x "$directory" ]; } || refuse "user $(id -u) cannot read $directory"
         # A link must end the restore before etcd is stopped.
         [ ! -d "$directory" ] || inside "$directory" true
     done
-    [ ! -d "$data/member/snap" ] || [ -d "${wal:-$data/member/wal}" ] || echo no-log
+    [ ! -d "$data/member/snap" ] || [ -d "$log_directory" ] || echo no-log
     describe . "$data/member"
     for copy in "$home"/quarantine-* "$home"/quorate-staged-*; do
         case $copy in *.partial) ;; *) describe "${copy##*/}" "$copy/member" ;; esac
@@ -82,6 +83,14 @@ stage() {
     stage_member "$home/quorate-staged-$1" "${wal:+$logs/quorate-staged-$1.wal}" "$owner" g+rwX "$1" "$2"
 }
 
+# quarantine_script_files NAME. With these files, Bitnami's start script would delete the data or look for the old
+# member.
+quarantine_script_files() {
+    for file in "$data/member_id" "$data/new_member_envs" "${data%/*}/member_removal.log"; do
+        quarantine_as "$file" "$home/$1/${file##*/}" 0770
+    done
+}
+
 # swap INCARNATION OLD_INCARNATION. The marked member directory is installed last. etcd would replay an old log onto
 # the restored data, so a separate log directory is replaced too.
 swap() {
@@ -96,9 +105,7 @@ swap() {
         name=quarantine-$2.$n
     done
     [ ! -d "$log" ] || quarantine_as "$wal" "$logs/$name/wal" 0770
-    # With these files, Bitnami's start script would delete the data or look for the old member.
-    quarantine_as "$data/member_id" "$home/$name/member_id" 0770
-    quarantine_as "${data%/*}/member_removal.log" "$home/$name/member_removal.log" 0770
+    quarantine_script_files "$name"
     quarantine_as "$data/member" "$home/$name/member" 0770
     owner=$(new_owner)
     make_directory "$data" 0770 "$owner"
@@ -107,6 +114,57 @@ swap() {
 
 started() {
     write_mark "$data/member/quorate-started" started
+}
+
+# Prints KEY=VALUE lines for NodeReport.java. etcd writes its commit index with Raft's state, so the log shows how far
+# even a small cluster has come.
+inspect() {
+    for program in base64 truncate; do
+        command -v $program >/dev/null || refuse "the image of the Job has no $program"
+    done
+    describe_data "$data" "$log_directory" 3
+    describe_log_start "$log_directory"
+    for directory in "$home" "$data" "$logs"; do
+        [ -w "$(nearest "$directory")" ] || echo readOnly=yes
+    done
+}
+
+require_stopped() {
+    lock
+    is_unused "$data" 5 || refuse "etcd is still running on $data"
+}
+
+# quarantine_member NAME. Prints the directory. A separate log goes last, because etcd cannot bootstrap a cluster while
+# it has a log.
+quarantine_member() {
+    require_stopped
+    name=$1 number=1
+    while [ -e "$home/$name" ] || [ -e "$logs/$name" ]; do name=$1-$((number += 1)); done
+    quarantine_script_files "$name"
+    quarantine_as "$data/member" "$home/$name/member" 0770
+    [ -z "$wal" ] || quarantine_as "$wal" "$logs/$name/wal" 0770
+    if [ -d "$home/$name" ]; then echo "$home/$name"; elif [ -d "$logs/$name" ]; then echo "$logs/$name"; fi
+}
+
+# write_header QUARANTINE SEGMENT BYTES BASE64. Creates the log. One rename installs the complete file. A stop hook
+# leaves its files even on a volume without data.
+write_header() {
+    require_stopped
+    [ "$(data_state "$data" "$log_directory")" = NONE ] || refuse "$data is not empty"
+    quarantine_script_files "$1"
+    owner=$(new_owner)
+    for directory in "$home" "$data" "$logs"; do make_directory "$directory" 0770 "$owner"; done
+    draft=$logs/quorate-staged-header.partial
+    remove "$draft"
+    stage_segment "$draft" "$owner" g+rwX "$2" "$3" "$4"
+    if [ -n "$wal" ]; then move "$draft/member/wal" "$wal"; else move "$draft/member" "$data/member"; fi
+    remove "$draft"
+}
+
+require_log() {
+    lock
+    [ "$(data_state "$data" "$log_directory")" = PRESENT ] ||
+        refuse "$log_directory has no log, so etcd could start a cluster of its own"
 }
 
 # copy snap|wal QUARANTINE. "." stands for the data that is in place.

@@ -82,7 +82,7 @@ public record Baseline(
         if (store.isPresent()) {
             spec = spec.withStore(store.get());
         }
-        boolean keepsRepair = repairs() && spec.can(Capability.CHANGE_MEMBERS);
+        boolean keepsRepair = repairs() && spec.can(Capability.REPAIR_AUTOMATICALLY);
         return spec.withRepair(repair || keepsRepair);
     }
 

@@ -30,8 +30,8 @@ public record RepairOptIn(AdoptedCluster cluster) {
     /// @throws OperatorException if the spec asks for repair, but has no nodes that Quorate can
     ///   repair
     static void requirePossible(AdoptedSpec spec) {
-        if (spec.replacement().automatic() && !spec.can(Capability.CHANGE_MEMBERS)) {
-            throw spec.access().lacks(Capability.CHANGE_MEMBERS, spec.name());
+        if (spec.replacement().automatic() && !spec.can(Capability.REPAIR_AUTOMATICALLY)) {
+            throw spec.access().lacks(Capability.REPAIR_AUTOMATICALLY, spec.name());
         }
     }
 

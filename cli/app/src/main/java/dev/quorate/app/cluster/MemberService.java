@@ -15,6 +15,7 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
 
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /// Plans changes to individual members and reads their logs. [ChangeService] applies the plans.
@@ -234,18 +236,54 @@ public final class MemberService {
     /// member has already left the member list.
     ///
     /// @param host for the new member; null for the old member's host or a free one
-    public ChangePlan planReplace(Cluster cluster, String member, @Nullable String host)
+    /// @param overridden the plan applies the checks of a pod, and the caller that of the preflight
+    public ChangePlan planReplace(
+            Cluster cluster,
+            String member,
+            @Nullable String host,
+            Set<SafetyCheck> overridden,
+            String reason)
             throws IOException, InterruptedException {
         var onto = Optional.ofNullable(host);
-        var command = replaceCommand(cluster, member, onto);
+        List<SafetyCheck> overrides =
+                overridden.stream()
+                        .filter(check -> check != SafetyCheck.PREFLIGHT)
+                        .sorted()
+                        .toList();
+        if (!overrides.isEmpty() && !cluster.spec().isStatefulSet()) {
+            throw ErrorCode.USAGE.error(
+                    "--override %s applies only to the pods of a StatefulSet"
+                            .formatted(overrides.getFirst()),
+                    Subcommand.MEMBER_REPLACE.on(cluster.name()).with(member));
+        }
+        String command =
+                replaceCommand(cluster, member, onto)
+                        + overrides.stream()
+                                .map(check ->
+                                        " --override %s --reason %s"
+                                                .formatted(check, ShellText.quoted(reason)))
+                                .collect(Collectors.joining());
         return switch (cluster) {
             case ManagedCluster managed -> replaceManaged(managed, member, host, command);
             case AdoptedCluster adopted -> {
                 var requests = AdoptedMemberRequests.observe(adopted);
                 yield requests.requireJoin(
-                        changes.plan(adopted, requests.replace(member, onto), command));
+                        changes.plan(
+                                adopted,
+                                overriding(requests.replace(member, onto), overrides),
+                                command));
             }
         };
+    }
+
+    /// Adds overrides to a request, which may be that of an interrupted command.
+    private static Intent overriding(Intent request, List<SafetyCheck> overrides) {
+        if (overrides.isEmpty()) {
+            return request;
+        }
+        MemberId target =
+                request instanceof Intent.Replace replace ? replace.target() : MemberId.NONE;
+        return new Intent.Replace(target, request.joiningHost(), Optional.of(overrides));
     }
 
     private ChangePlan replaceManaged(

@@ -15,6 +15,7 @@ import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.restore.install.EtcdutlRestore;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.node.ScriptedNodes;
+import dev.quorate.restore.statefulset.PodHosts;
 
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -47,7 +48,10 @@ public record Ports(
     public static Ports system(Map<String, String> variables, InstantSource clock) {
         return new Ports(
                 ClusterConnector.system(clock)
-                        .withNodes((owner, access) -> new ScriptedNodes(owner, access)),
+                        .withNodes((owner, access) ->
+                                access.statefulSet().isPresent()
+                                        ? new PodHosts(access.statefulSet().get(), variables, clock)
+                                        : new ScriptedNodes(owner, access)),
                 root -> ManagerState.open(root),
                 (address, settings) -> Stores.open(address, settings),
                 EtcdInstaller.on(Machine.current().withVariables(variables)),

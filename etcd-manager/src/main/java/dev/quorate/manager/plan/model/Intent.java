@@ -3,6 +3,7 @@ package dev.quorate.manager.plan.model;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 
+import dev.quorate.SafetyCheck;
 import dev.quorate.certs.CaRotation;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
@@ -62,8 +63,14 @@ public sealed interface Intent {
     ///
     /// @param onto the host for the new member; empty for the old member's host or the first
     ///   suitable host
+    /// @param overrides the checks of a pod's repair that the operator has overridden
     @JsonTypeName("Replace")
-    record Replace(MemberId target, Optional<String> onto) implements Intent {}
+    record Replace(MemberId target, Optional<String> onto, Optional<List<SafetyCheck>> overrides)
+            implements Intent {
+        public Replace(MemberId target, Optional<String> onto) {
+            this(target, onto, Optional.empty());
+        }
+    }
 
     /// Removes one member. The member count in the spec has already been lowered.
     ///
@@ -199,6 +206,12 @@ public sealed interface Intent {
             return replace.onto();
         }
         return this instanceof Reconcile reconcile ? reconcile.onto() : Optional.empty();
+    }
+
+    /// Returns whether this is the repair of a pod, for which the operator has overridden a check.
+    default boolean waives(SafetyCheck check) {
+        return this instanceof Replace replace
+                && replace.overrides().orElse(List.of()).contains(check);
     }
 
     /// Returns false for the requests that change neither a host nor the member list.

@@ -234,13 +234,13 @@ stage_log() (
     remove "$1.partial"
 )
 
-# stage_segment STAGED OWNER NAME BYTES BASE64. Creates a member directory with one log segment, allocated as etcd does.
+# stage_segment STAGED OWNER MODE NAME BYTES BASE64. Creates a member directory with one log segment, allocated as etcd does.
 stage_segment() (
     enter_new "$1"
     mkdir member member/snap member/wal
-    echo "$5" | base64 -d >"member/wal/$3"
-    fallocate -l "$4" "member/wal/$3" 2>/dev/null || truncate -s "$4" "member/wal/$3"
-    hand_over "$2" go=
+    echo "$6" | base64 -d >"member/wal/$4"
+    fallocate -l "$5" "member/wal/$4" 2>/dev/null || truncate -s "$5" "member/wal/$4"
+    hand_over "$2" "$3"
 )
 
 # discard_members DIRECTORY. Deletes staged data. A partly deleted directory must not count as staged.
@@ -273,20 +273,59 @@ list_data_files() {
     stat -L -c '%s %i:%.9Z %n' "$1"/snap/db "$1"/snap/*.snap "$1"/snap/*.snap.db "$2"/*.wal 2>/dev/null || true
 }
 
-# sample_log LOG. Prints the start of the newest segment, and its last Raft snapshot records, for WalReader.java. Each
-# part is one word of Base64.
+# sample_log LOG [TYPE]. Prints the start of the newest segment, and its last records of one type, for WalReader.java.
+# Each part is one word of Base64. The type is 5 for a Raft snapshot, which is the default, or 3 for Raft's state.
 sample_log() {
     local segment offset record
     for segment in "$1"/*.wal; do :; done
     read_start "$segment" 256 2>/dev/null | base64 -w 0
-    # A record follows the zeros of its length and a byte for the padding, at a multiple of 8. Its type is 5.
-    record=$(printf '^[\201-\207]?\010\005\020')
-    read_start "$segment" 128M 2>/dev/null | LC_ALL=C grep -zobaE "$record" | tr '\0' '\n' | cut -d: -f1 |
+    # A record follows the zeros of its length and a byte for the padding, at a multiple of 8.
+    record=$(printf '^[\201-\207]?\010%b\020' "\\000${2:-5}")
+    read_start "$segment" 128M 2>/dev/null | LC_ALL=C grep -zobaE "$record" | tr '\0' '\n' | cut -d: -f1 | tail -n 1000 |
         while read -r offset; do [ $(((offset + 1) % 8)) -gt 1 ] || echo "$offset"; done | tail -n 5 |
         while read -r offset; do
             printf ' '
             read_start "$segment" 256 $(((offset + 1) / 8 * 8 - 8)) 2>/dev/null | base64 -w 0
         done
+}
+
+# data_state DATA_DIRECTORY LOG. A failed disk must not look like missing data.
+data_state() {
+    local found=NONE directory entries
+    for directory in "$1/member" "$2"; do
+        if entries=$(ls -A "$directory/" 2>&1); then
+            [ -z "$entries" ] || found=PARTIAL
+        elif [ "${entries%No such file or directory}" = "$entries" ]; then
+            echo UNREADABLE && return
+        fi
+    done
+    [ ! -L "$1" ] || [ -e "$1" ] || found=UNREADABLE
+    set -- "$2"/*.wal
+    [ ! -e "$1" ] || found=PRESENT
+    echo $found
+}
+
+# describe_data DATA_DIRECTORY LOG [TYPE]. Prints KEY=VALUE lines for NodeReport.java. TYPE names further log records
+# to sample.
+describe_data() {
+    local first
+    for first in "$2"/*.wal; do break; done
+    echo "data=$(data_state "$1" "$2")"
+    echo "head=$(read_start "$first" 256 2>/dev/null | base64 -w 0)"
+    echo "origin=$(read_start "$2/0000000000000000-0000000000000000.wal" 8K 2>/dev/null | base64 -w 0)"
+    echo "samples=$(sample_log "$2")${3:+ $(sample_log "$2" "$3")}"
+    echo "files=$(list_data_files "$1/member" "$2" | base64 -w 0)"
+    stat -c dataMount=%m "$(nearest "$1")"
+    stat -c logMount=%m "$(nearest "$2")"
+    echo "dataFree=$(($(stat -f -c '%a * %S' "$(nearest "$1")")))"
+    echo "logFree=$(($(stat -f -c '%a * %S' "$(nearest "$2")")))"
+}
+
+# describe_log_start LOG. Prints the start of a log that has only one segment, as it has after etcd has started on an
+# empty directory.
+describe_log_start() {
+    set -- "$1"/*.wal
+    echo "logStart=$({ [ $# != 1 ] || read_start "$1" 1M 2>/dev/null || true; } | gzip -1 | base64 -w 0)"
 }
 
 # pack_directory DIRECTORY. Prints a compressed archive, which is empty if there is no directory.

@@ -14,19 +14,11 @@ inspect_member() {
     echo "activity=$state"
     echo "age=$age"
     echo "token=$(recorded_token)"
-    echo "data=$(data_state)"
-    echo "head=$(wal_head)"
-    echo "origin=$(read_start "$log_directory/0000000000000000-0000000000000000.wal" 8K 2>/dev/null | base64 -w 0)"
-    echo "samples=$(sample_log "$log_directory")"
-    echo "files=$(list_data_files "$data/member" "$log_directory" | base64 -w 0)"
-    stat -c dataMount=%m "$(nearest "$data")"
-    stat -c logMount=%m "$(nearest "$log_directory")"
-    echo "dataFree=$(free_bytes)"
-    echo "logFree=$(free_bytes "$log_directory")"
+    describe_data "$data" "$log_directory"
     is_writable || echo readOnly=yes
     [ -n "$age" ] || echo "log=$(last_run "$1" | tail -c 262144 | base64 -w 0)"
     # A process that is younger than 10 seconds may be one round of a crash loop.
-    [ "${age:-0}" -ge 10000 ] || echo "logStart=$(log_start | gzip -1 | base64 -w 0)"
+    [ "${age:-0}" -ge 10000 ] || describe_log_start "$log_directory"
 }
 
 member_disk_hangs() {
@@ -43,34 +35,12 @@ process_age() {
     echo $(((${uptime%.*}${uptime#*.} - ${20}) * 10))
 }
 
-# A failed disk must not look like missing data.
-data_state() {
-    found=NONE
-    for directory in "$data/member" "$log_directory"; do
-        if entries=$(ls -A "$directory/" 2>&1); then
-            [ -z "$entries" ] || found=PARTIAL
-        elif [ "${entries%No such file or directory}" = "$entries" ]; then
-            echo UNREADABLE && return
-        fi
-    done
-    [ ! -L "$data" ] || [ -e "$data" ] || found=UNREADABLE
-    set -- "$log_directory"/*.wal
-    [ ! -e "$1" ] || found=PRESENT
-    echo $found
-}
-
 # A new disk often belongs to root.
 is_writable() {
     [ -w "$(nearest "$data")" ] && [ -w "$(nearest "$log_directory")" ] || return 1
     [ -n "$owner" ] && [ -d "$data" ] || return 0
     group=${owner#*:}
     setpriv --reuid "$(id -u "${owner%:*}")" --regid "${group:-$(id -g "${owner%:*}")}" --init-groups test -w "$data"
-}
-
-# Prints the start of a log that has only one segment, as it has after etcd has started on an empty directory.
-log_start() {
-    set -- "$log_directory"/*.wal
-    [ $# != 1 ] || read_start "$1" 1M 2>/dev/null || true
 }
 
 # certificate FILE. Omits any key in the same file.
@@ -113,13 +83,13 @@ quarantine_member() {
 # write_header ETCD SEGMENT BYTES BASE64. Creates the log. One rename installs the complete file.
 write_header() {
     require_blocked "$1"
-    [ "$(data_state)" = NONE ] || refuse "$data is not empty"
+    [ "$(data_state "$data" "$log_directory")" = NONE ] || refuse "$data is not empty"
     restart_clients
     make_data_directories
     draft=$data/quorate-staged-header.partial
     [ -z "$wal" ] || draft=$wal.quorate-staged-header.partial
     remove "$draft"
-    stage_segment "$draft" "$owner" "$2" "$3" "$4"
+    stage_segment "$draft" "$owner" go= "$2" "$3" "$4"
     require_blocked "$1"
     if [ -n "$wal" ]; then move "$draft/member/wal" "$wal"; else move "$draft/member" "$data/member"; fi
     remove "$draft"
@@ -127,6 +97,6 @@ write_header() {
 
 # start_member ETCD
 start_member() {
-    [ "$(data_state)" = PRESENT ] || refuse "$log_directory has no log, so etcd could start a cluster of its own"
+    [ "$(data_state "$data" "$log_directory")" = PRESENT ] || refuse "$log_directory has no log, so etcd could start a cluster of its own"
     unblock_etcd "$1"
 }
