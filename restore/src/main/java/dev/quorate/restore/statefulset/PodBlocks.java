@@ -69,16 +69,20 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
 
     /// Returns the activity of a pod. Kubernetes starts any pod without a block again.
     Activity activity(JsonNode pod) {
+        return activity(pod, container);
+    }
+
+    static Activity activity(JsonNode pod, String container) {
         if (!hasBlock(pod)) {
             return Activity.RUNNING;
         }
-        return hasStopped(pod) ? Activity.BLOCKED : Activity.PARTLY_BLOCKED;
+        return hasStopped(pod, container) ? Activity.BLOCKED : Activity.PARTLY_BLOCKED;
     }
 
     /// Returns whether etcd has ended in a deleted pod. The phase is no proof, because Kubernetes
     /// also fails the pods of a dead node (`pkg/controller/podgc`, 1.34). Only the kubelet reports
     /// a terminated container.
-    private boolean hasStopped(JsonNode pod) {
+    private static boolean hasStopped(JsonNode pod, String container) {
         if (deletion(pod).isEmpty()) {
             return false;
         }

@@ -1,5 +1,7 @@
 package dev.quorate.restore.statefulset;
 
+import static dev.quorate.restore.statefulset.Manifests.yaml;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -9,24 +11,15 @@ import dev.quorate.restore.statefulset.EtcdPod.Mount;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /// Reads the settings of a member from the kinds of template that charts and operators write.
 class EtcdPodTest {
     private static final String MOUNTS =
             "volumeMounts: [{name: data, mountPath: /data}, {name: scratch, mountPath: /data/tmp}]";
-
-    private static JsonNode yaml(String text) {
-        return JsonMapper.shared()
-                .valueToTree(new Load(LoadSettings.builder().build()).loadFromString(text));
-    }
 
     private static EtcdPod pod(
             String container, Optional<Path> dataDir, Optional<String> clusterToken)
@@ -139,5 +132,34 @@ class EtcdPodTest {
                     var _ = pod.clusterToken();
                 })
                 .withMessageContaining(reason);
+    }
+
+    @Test
+    void countsEveryStopHookButASleep() throws Exception {
+        assertThat(
+                        pod("lifecycle: {preStop: {exec: {command:"
+                                        + " [/opt/bitnami/scripts/etcd/prestop.sh]}}}")
+                                .hasStopHook())
+                .isTrue();
+        assertThat(
+                        pod("lifecycle: {preStop: {exec: {command: [sh, -c, 'sleep 5; leave']}}}")
+                                .hasStopHook())
+                .isTrue();
+        assertThat(
+                        pod("lifecycle: {preStop: {exec: {command: [/bin/sh, -c, sleep 5]}}}")
+                                .hasStopHook())
+                .isFalse();
+        assertThat(pod("lifecycle: {preStop: {sleep: {seconds: 5}}}").hasStopHook()).isFalse();
+    }
+
+    @Test
+    void findsHowLongAProbeToleratesALearner() throws Exception {
+        String bitnami =
+                "livenessProbe: {exec: {}, initialDelaySeconds: 60, periodSeconds: 30,"
+                        + " failureThreshold: 5}";
+
+        assertThat(pod(bitnami).startMax()).contains(Duration.ofSeconds(210));
+        assertThat(pod("livenessProbe: {tcpSocket: {port: 2379}}").startMax()).isEmpty();
+        assertThat(pod("readinessProbe: {exec: {}}").startMax()).isEmpty();
     }
 }

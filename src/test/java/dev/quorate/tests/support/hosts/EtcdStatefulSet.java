@@ -1,5 +1,7 @@
 package dev.quorate.tests.support.hosts;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.spec.ExternalSpec.ClientCertificate;
@@ -7,11 +9,13 @@ import dev.quorate.manager.spec.ExternalSpec.Login;
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.EtcdTestBinaries;
 import dev.quorate.tests.support.Etcdctl;
+import dev.quorate.tests.support.Quorate;
 import dev.quorate.tests.support.RecordingWriter;
 
 import tools.jackson.databind.json.JsonMapper;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -99,6 +103,62 @@ public final class EtcdStatefulSet {
                 .formatted(
                         credentials.tls() ? "etcd-client" : "",
                         credentials.login().isPresent() ? "etcd-root" : "");
+    }
+
+    /// Runs kubectl in the namespace, asserts that it succeeds, and returns its standard output.
+    ///
+    /// @param arguments a part of a shell command
+    public String kubectl(String arguments) {
+        return kubernetes.workstation().succeed("kubectl -n %s %s".formatted(namespace, arguments));
+    }
+
+    /// Registers the cluster as `prod` in a state directory of this machine, which reaches the
+    /// members through the API server.
+    ///
+    /// @param files receives the spec, the signing key and the store. A second registration reuses
+    ///   them.
+    public void register(Quorate quorate, Path files, Path kubeconfig) throws IOException {
+        var settings =
+                new StringBuilder(
+                        "endpoints: [\"%s://etcd.%s.svc:2379\"]"
+                                .formatted(credentials.tls() ? "https" : "http", namespace));
+        credentials
+                .client()
+                .ifPresent(pair ->
+                        settings.append(
+                                ", tls: {caFile: %s, certFile: %s, keyFile: %s}"
+                                        .formatted(
+                                                credentials.caFile().orElseThrow(),
+                                                pair.certFile(),
+                                                pair.keyFile())));
+        Path spec =
+                Files.writeString(
+                        files.resolve("cluster.yaml"),
+                        """
+                        apiVersion: quorate.dev/v1
+                        kind: EtcdCluster
+                        metadata: {name: prod}
+                        spec:
+                          external: {%s, statefulSet: {namespace: %s, name: etcd, image: "%s", kubeconfig: %s}}
+                          backup: {store: "file://%s"}
+                        """
+                                .formatted(
+                                        settings,
+                                        namespace,
+                                        kubernetes.image(),
+                                        kubeconfig,
+                                        Files.createDirectories(files.resolve("store"))));
+        Path key = files.resolve("key.pem");
+        if (!Files.exists(key)) {
+            quorate.succeed("certs", "signing-key", "--out", key.toString());
+        }
+        quorate.succeed("cluster", "adopt", "-f", spec.toString(), "--signing-key", key.toString());
+    }
+
+    /// Asserts that no Job and no blocked pod remains.
+    public void assertNothingRemains() {
+        assertThat(kubectl("get jobs -o name")).isEmpty();
+        assertThat(kubectl("get pods -l app=etcd -o 'jsonpath={..finalizers}'")).isEmpty();
     }
 
     /// Returns how long the Service of [Option#BITNAMI] refused connections while a command ran.
