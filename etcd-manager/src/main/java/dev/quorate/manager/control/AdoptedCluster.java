@@ -171,11 +171,16 @@ public final class AdoptedCluster extends Cluster {
 
     @Override
     public MemberPreflight preflight() throws IOException {
+        // The volumes of healthy pods are not read, and a defragmentation needs no rights in
+        // Kubernetes.
         return new MemberPreflight(
                 spec(),
                 pki(),
                 etcd(),
-                view -> context.addNodes(view, Observer.Purpose.CHANGE),
+                view ->
+                        opened.isStatefulSet()
+                                ? view
+                                : context.addNodes(view, Observer.Purpose.CHANGE),
                 clock());
     }
 

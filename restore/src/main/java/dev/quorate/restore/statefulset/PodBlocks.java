@@ -168,13 +168,7 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
                     "node %s does not confirm that pod %s has stopped, so etcd may still run there"
                             .formatted(node, name),
                     "The pod is being deleted. No data was changed.",
-                    api.kubectl("get node")
-                            .with(node)
-                            .then(Remedy.check("run the same command again when the node is back"))
-                            .or(
-                                    Remedy.repeat()
-                                            .overriding(SafetyCheck.UNREACHABLE_HOSTS)
-                                            .comment("only if the node is powered off")));
+                    withoutNode(api.kubectl("get node").with(node), Remedy.repeat()));
         }
         // Without the kubelet's confirmation, the pod would outlast its release.
         api.deletePod(pod, /* force= */ true);
@@ -186,6 +180,17 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
         if (kept.isPresent()) {
             var _ = patch(kept.get(), true, Map.of(ABANDONED, "true"));
         }
+    }
+
+    /// Returns the steps for a node that does not confirm a stop.
+    ///
+    /// @param continuing a command that has the override
+    static Remedy withoutNode(Remedy inspect, Remedy continuing) {
+        return inspect.then(Remedy.check("run the same command again when the node is back"))
+                .or(
+                        continuing
+                                .overriding(SafetyCheck.UNREACHABLE_HOSTS)
+                                .comment("only if the node is powered off"));
     }
 
     /// Removes the block of a pod, if it has one. Kubernetes then replaces a deleted pod.

@@ -4,6 +4,7 @@ import dev.quorate.Deadline;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.FailureClassifier;
@@ -60,6 +61,7 @@ public final class PodHosts implements NodeHosts {
     /// etcd prints long stack traces after the cause of its exit.
     private static final int LOG_LINES = 500;
 
+    private final String cluster;
     private final StatefulSetSpec spec;
     private final Map<String, String> variables;
     private final InstantSource clock;
@@ -79,7 +81,12 @@ public final class PodHosts implements NodeHosts {
     /// Contacts nothing.
     ///
     /// @param variables the environment, which may name a kubeconfig
-    public PodHosts(StatefulSetSpec spec, Map<String, String> variables, InstantSource clock) {
+    public PodHosts(
+            String cluster,
+            StatefulSetSpec spec,
+            Map<String, String> variables,
+            InstantSource clock) {
+        this.cluster = cluster;
         this.spec = spec;
         this.variables = variables;
         this.clock = clock;
@@ -340,14 +347,29 @@ public final class PodHosts implements NodeHosts {
             var _ = jobs().start(template, Deadline.after(VolumeJobs.START_MAX));
         }
         String error = process.fails() ? failure(template, pod).evidence() : "";
-        blocks(template)
-                .block(
-                        template.name(),
-                        error.isEmpty() ? Map.of() : Map.of(PodBlocks.LAST_ERROR, error),
-                        abandon);
+        awaitBlock(
+                template,
+                error.isEmpty() ? Map.of() : Map.of(PodBlocks.LAST_ERROR, error),
+                abandon);
         if (api().get("pods", template.name()).filter(PodBlocks::isAbandoned).isPresent()) {
             // An earlier Job waits for the same node.
             jobs().free(template);
+        }
+    }
+
+    /// Of the member commands, only a replacement can continue without a pod's node.
+    private void awaitBlock(EtcdPod template, Map<String, String> annotations, boolean abandon)
+            throws InterruptedException {
+        try {
+            blocks(template).block(template.name(), annotations, abandon);
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.HOST_UNREACHABLE) {
+                throw failed;
+            }
+            throw failed.withRemedy(
+                    PodBlocks.withoutNode(
+                            failed.remedy().first(),
+                            Subcommand.MEMBER_REPLACE.on(cluster).with(template.name())));
         }
     }
 
@@ -402,7 +424,7 @@ public final class PodHosts implements NodeHosts {
                 .filter(PodBlocks::hasBlock)
                 .flatMap(PodBlocks::deletion)
                 .isPresent()) {
-            blocks(template).block(template.name(), Map.of(), /* abandon= */ false);
+            awaitBlock(template, Map.of(), /* abandon= */ false);
             change(host, "require_log");
             jobs().free(template);
         }

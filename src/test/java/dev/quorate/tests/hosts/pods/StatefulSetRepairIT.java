@@ -33,12 +33,12 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Repairs the pod `etcd-1` of a plain StatefulSet with TLS, under a writer that accounts for every
+/// Repairs the pod `etcd-2` of a plain StatefulSet with TLS, under a writer that accounts for every
 /// write.
 @Execution(ExecutionMode.SAME_THREAD)
 @SuppressWarnings("NullAway.Init")
 class StatefulSetRepairIT {
-    private static final String REPLACE = "member replace etcd-1";
+    private static final String REPLACE = "member replace etcd-2";
 
     @TempDir static Path directory;
     @AutoClose private static PodCluster kubernetes;
@@ -61,7 +61,7 @@ class StatefulSetRepairIT {
         // A write to a pod that has a cluster of its own is not a write to this cluster.
         writer =
                 RecordingWriter.to(
-                        List.of(etcd.endpoints().get(0), etcd.endpoints().get(2)),
+                        List.of(etcd.endpoints().get(0), etcd.endpoints().get(1)),
                         etcd.credentials());
         writer.awaitProgress();
     }
@@ -73,7 +73,7 @@ class StatefulSetRepairIT {
         assertThat(run("cluster status").out()).contains("3/3 healthy");
         String stored =
                 etcd.kubectl(
-                        "exec etcd-1 -- etcdctl --cacert /tls/ca.crt --cert /tls/tls.crt --key"
+                        "exec etcd-2 -- etcdctl --cacert /tls/ca.crt --cert /tls/tls.crt --key"
                             + " /tls/tls.key --endpoints https://127.0.0.1:2379 --command-timeout"
                             + " 30s get --prefix writer/ -w json");
         assertThat(writer.losses(stored)).isEmpty();
@@ -87,27 +87,25 @@ class StatefulSetRepairIT {
 
     @Test
     void repairsANewClaimOnlyWithItsRightsAndOutsideARollout() throws Exception {
-        etcd.kubectl("delete pvc data-etcd-1 --wait=false");
-        etcd.kubectl("delete pod etcd-1");
-        kubernetes.kubectl("delete", "pv", etcd.namespace() + "-data-etcd-1");
-        onVolume("cd ..; rm -r data-etcd-1");
-        kubernetes.volume(etcd.namespace(), "data-etcd-1");
+        etcd.kubectl("delete pvc data-etcd-2 --wait=false");
+        etcd.kubectl("delete pod etcd-2");
+        kubernetes.kubectl("delete", "pv", etcd.namespace() + "-data-etcd-2");
+        onVolume("cd ..; rm -r data-etcd-2");
+        kubernetes.volume(etcd.namespace(), "data-etcd-2");
         awaitStatus("already been bootstrapped", "quorate " + REPLACE);
         String members = memberList();
 
         etcd.register(other, files, withoutPatch());
-        other.run("member", "replace", "etcd-1", "-c", "prod", "--yes")
+        other.run("member", "replace", "etcd-2", "-c", "prod", "--yes")
                 .expectRefusal(6, "may not patch pods");
-        // The rollout is stuck at the pod that does not get ready.
-        etcd.kubectl(
-                "patch statefulset etcd -p"
-                    + " '{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":1}},\"template\":{\"metadata\":{\"annotations\":{\"new\":\"yes\"}}}}}'");
+        // The rollout begins with the last pod, which does not get ready.
+        etcd.kubectl("rollout restart statefulset etcd");
+        awaitStatus("rollout");
         CommandRun refused = run(REPLACE + " --yes").expectRefusal(6, "a rollout is in progress");
         assertThat(memberList()).isEqualTo(members);
         etcd.assertNothingRemains();
 
         runPrinted(refused, "kubectl .* patch statefulset .*");
-        etcd.kubectl("wait pod etcd-0 etcd-2 --for condition=Ready --timeout 4m");
         run(REPLACE + " --yes").expect(0);
     }
 
@@ -118,13 +116,13 @@ class StatefulSetRepairIT {
                         + " touch data/member/damaged");
         awaitStatus("corrupt", "quorate " + REPLACE);
 
-        RunningCommand killed = quorate.start("member", "replace", "etcd-1", "-c", "prod", "--yes");
+        RunningCommand killed = quorate.start("member", "replace", "etcd-2", "-c", "prod", "--yes");
         assertThat(killed.awaitCondition(() -> killed.errors().contains("✔ Added")))
                 .as(killed.errors())
                 .isTrue();
         killed.kill();
         etcd.register(other, files, kubernetes.kubeconfig());
-        other.succeed("member", "replace", "etcd-1", "-c", "prod", "--yes");
+        other.succeed("member", "replace", "etcd-2", "-c", "prod", "--yes");
 
         assertThat(onVolume("ls quarantine-*/member/damaged").lines()).hasSize(1);
     }
@@ -134,7 +132,7 @@ class StatefulSetRepairIT {
         String id =
                 memberList()
                         .lines()
-                        .filter(line -> line.contains(", etcd-1,"))
+                        .filter(line -> line.contains(", etcd-2,"))
                         .findFirst()
                         .orElseThrow()
                         .split(",", 2)[0];
@@ -153,7 +151,7 @@ class StatefulSetRepairIT {
         try (var alone = PlainMember.create(AdoptedRelease.binaries(), own)) {
             alone.put("only here");
         }
-        Path volume = etcd.volume("data-etcd-1");
+        Path volume = etcd.volume("data-etcd-2");
         whileBlocked(
                 "rm -r data/member",
                 () -> {
@@ -174,13 +172,13 @@ class StatefulSetRepairIT {
 
     /// Changes the volume, and releases the pod as an operator does when Quorate is gone.
     private void whileBlocked(String command, Runnable then) {
-        run("member stop etcd-1 --yes").expect(0);
+        run("member stop etcd-2 --yes").expect(0);
         onVolume(command);
         then.run();
         kubernetes
                 .workstation()
                 .succeed(
-                        NodeView.PodView.release("kubectl -n " + etcd.namespace(), "etcd-1")
+                        NodeView.PodView.release("kubectl -n " + etcd.namespace(), "etcd-2")
                                 .text());
     }
 
@@ -188,7 +186,7 @@ class StatefulSetRepairIT {
         return kubernetes
                 .node()
                 .succeed(
-                        "cd /var/lib/volumes/%s/data-etcd-1; %s"
+                        "cd /var/lib/volumes/%s/data-etcd-2; %s"
                                 .formatted(etcd.namespace(), command));
     }
 

@@ -107,7 +107,10 @@ public record ChangePlan(
         List<PlanStep> steps = preview.steps().stream().map(Proceed::step).toList();
         if (steps.stream().anyMatch(step -> MemberPreflight.guards(intent, step))) {
             boolean waived = overridesPreflight || cluster().context().continuesInterrupted(intent);
-            ClusterView view = cluster().observeWithHosts(Cluster.PROBE_TIMEOUT);
+            ClusterView view =
+                    intent.concernsHosts()
+                            ? cluster().observeWithHosts(Cluster.PROBE_TIMEOUT)
+                            : cluster().observe(Cluster.PROBE_TIMEOUT);
             cluster().preflight().check(intent, steps, view).require(waived, notices);
         }
     }

@@ -50,7 +50,11 @@ public record Ports(
                 ClusterConnector.system(clock)
                         .withNodes((owner, access) ->
                                 access.statefulSet().isPresent()
-                                        ? new PodHosts(access.statefulSet().get(), variables, clock)
+                                        ? new PodHosts(
+                                                owner.cluster(),
+                                                access.statefulSet().get(),
+                                                variables,
+                                                clock)
                                         : new ScriptedNodes(owner, access)),
                 root -> ManagerState.open(root),
                 (address, settings) -> Stores.open(address, settings),
