@@ -15,6 +15,7 @@ import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Directories;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,6 +36,8 @@ final class AdoptedStory {
     /// Longer than the grace period and every timeout of the daemon.
     static final int QUIET_SECONDS = 90;
 
+    private static final String STATEFUL_SET =
+            ", statefulSet: {namespace: db, name: etcd, image: quorate}";
     private static final int WAIT_SECONDS_MAX = 240;
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(700);
 
@@ -125,17 +128,19 @@ final class AdoptedStory {
                         adopter.deposed
                                 ? deployment.root.resolve("other-store")
                                 : deployment.store());
+        boolean pods = installation == Installation.STATEFULSET;
         String yaml =
                 """
                 apiVersion: quorate.dev/v1
                 kind: EtcdCluster
                 metadata: {name: prod}
                 spec:
-                  external: {endpoints: [%s], installation: %s}
+                  external: {endpoints: [%s], installation: %s%s}
                   backup: {store: "file://%s"}
                 """
-                        .formatted(endpoints, installation.label(), store);
-        if (hosts > 0) {
+                        .formatted(
+                                endpoints, installation.label(), pods ? STATEFUL_SET : "", store);
+        if (hosts > 0 && !pods) {
             yaml += "  hosts: [%s]\n".formatted(nodes);
         }
         var registry =
@@ -150,6 +155,12 @@ final class AdoptedStory {
                         Optional.empty(),
                         SettingsConfirmation.NONE)
                 .close();
+    }
+
+    /// Replaces Quorate's pod with one that has an empty state.
+    void replaceManagerPod() throws IOException {
+        Directories.delete(deployment.home());
+        adopt(manager, Installation.STATEFULSET, 0);
     }
 
     private void write() {

@@ -34,6 +34,8 @@ import java.util.List;
                 + " one screen, with the next step for its worst cause. Use -o wide for the full"
                 + " text, the steps for the other causes, IDs, Raft indexes and the certificate"
                 + " expiry.",
+            "For a StatefulSet, it also inspects the pods, and reads the volume of a failing or"
+                    + " blocked pod with a temporary Job.",
             "The exit code follows the verdict: 0 HEALTHY, 3 DEGRADED, 4 CRITICAL (quorum is lost,"
                 + " etcd rejects writes, a certificate is outside its validity, or the RPO or RTO"
                 + " objective is missed), 10 UNKNOWN (no member responds or all refuse access)."
@@ -58,7 +60,7 @@ public final class ClusterStatusCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var status = services().status().status(option.name(), deadline);
+        var status = services().status().statusWithPods(option.name(), deadline);
         terminal().print(status, output.format, this::printText);
         return ExitCode.of(status.health());
     }

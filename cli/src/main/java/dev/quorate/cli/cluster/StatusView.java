@@ -110,8 +110,10 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
         worst.causes().stream().skip(1).forEach(cause -> screen.addBrief(Rank.CAUSE, label, cause));
         incidents.stream()
                 .skip(1)
-                .flatMap(incident -> incident.causes().stream())
-                .forEach(cause -> screen.addBrief(Rank.CAUSE, "Also", cause));
+                .forEach(incident ->
+                        incident.causes()
+                                .forEach(cause ->
+                                        addBriefly(screen, Rank.CAUSE, "Also", incident, cause)));
 
         var impact = new ArrayList<String>();
         incidents.forEach(incident -> incident.impact().ifPresent(impact::add));
@@ -185,11 +187,24 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
     private void addWarnings(StatusScreen screen) {
         for (Incident incident : status.incidents()) {
             if (!incident.first().affectsHealth()) {
-                screen.addBrief(
+                addBriefly(
+                        screen,
                         Rank.CONTEXT,
                         incident.first().needsAttention() ? "Warning" : "Note",
+                        incident,
                         incident.summary());
             }
+        }
+    }
+
+    /// Adds a line that an outage may shorten or leave out, unless it explains the next steps for a
+    /// pod.
+    private static void addBriefly(
+            StatusScreen screen, Rank rank, String label, Incident incident, String text) {
+        switch (incident.root()) {
+            case POD_BLOCKED, REPAIR_REFUSED, POD_UNINSPECTED, MEMBER_AHEAD ->
+                    screen.add(Rank.ESSENTIAL, label, text);
+            default -> screen.addBrief(rank, label, text);
         }
     }
 

@@ -29,7 +29,7 @@ public final class MemberListCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         var terminal = terminal();
-        var status = services().status().status(option.name, StatusService.PROBE_TIMEOUT);
+        var status = services().status().statusWithPods(option.name, StatusService.PROBE_TIMEOUT);
         terminal.print(
                 new ResultJson.Items<>(status.members()),
                 output.format,

@@ -21,6 +21,7 @@ import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.ManagedSpec;
+import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.manager.state.directory.ManagerState;
 import dev.quorate.manager.state.directory.StoredClusterState;
 
@@ -76,6 +77,11 @@ public final class AdoptedCluster extends Cluster {
         if (!can(wanted)) {
             throw opened.access().lacks(wanted, name());
         }
+    }
+
+    /// Returns the refusal of a change to a member that has no node or pod.
+    public OperatorException noHostFor(String member) {
+        return opened.access().noHostFor(name(), member);
     }
 
     /// Returns the refusal of an operation that only a managed cluster supports.
@@ -150,12 +156,18 @@ public final class AdoptedCluster extends Cluster {
         return observeWithHosts(spec(), deadline);
     }
 
-    /// Adds the nodes or pods to a view for a report. The volume of a pod gets only a short time.
+    /// Adds the nodes or pods to a view for a report. The volume of a pod gets only a short time,
+    /// and is checked for corruption if nothing else explains a failure. While an operation runs,
+    /// no volume is read, because its Jobs have the same names.
     ///
     /// @throws OperatorException if the pods cannot be listed
     public ClusterView withNodesForStatus(ClusterView view)
             throws IOException, InterruptedException {
-        return context.addNodes(view, Observer.Purpose.STATUS);
+        if (state().locks().holder(Role.OPERATION).isPresent()) {
+            return context.addNodes(view, Observer.Purpose.MONITOR);
+        }
+        return nodes().diagnosis()
+                .examineForReport(context.addNodes(view, Observer.Purpose.STATUS));
     }
 
     /// Observes the members, and inspects the nodes of a spec that may differ from the stored one.

@@ -116,9 +116,18 @@ public final class AdoptedContext extends ClusterContext {
 
     ClusterView addNodes(ClusterView view, Observer.Purpose purpose)
             throws IOException, InterruptedException {
-        return cluster.can(Capability.CHANGE_MEMBERS)
-                ? cluster.nodes().observer().addNodes(view, access, purpose)
-                : view;
+        if (!cluster.can(Capability.CHANGE_MEMBERS)) {
+            return view;
+        }
+        ClusterView seen = cluster.nodes().observer().addNodes(view, access, purpose);
+        if (access.statefulSet().isEmpty()
+                || !seen.quorum().held()
+                || seen.hosts().stream().noneMatch(seen::lacksWritesOf)) {
+            return seen;
+        }
+        // A volume is read many seconds after the probes, so a pod that still replicates seems
+        // ahead.
+        return seen.probedAgain(observe());
     }
 
     void expireInspections() {

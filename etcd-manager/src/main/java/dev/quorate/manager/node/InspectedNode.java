@@ -52,7 +52,8 @@ record InspectedNode(
                         emptied(),
                         obsolete.isPresent() && obsolete.equals(idInLog()),
                         reachedIndex(),
-                        separate);
+                        separate,
+                        failure);
         var node =
                 new NodeView(
                         settings.member(),

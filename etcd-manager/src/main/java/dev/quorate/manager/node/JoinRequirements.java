@@ -69,7 +69,10 @@ record JoinRequirements(String cluster, HostSpec host, NodeFacts facts, ClusterV
                         ErrorCode.UNSUPPORTED_VERSION,
                         "it has etcd %s, but %s runs %s"
                                 .formatted(version, voter.member().label(), other.get()),
-                        Remedy.check("install the same etcd version on the node")
+                        Remedy.check(
+                                        facts.pod().isPresent()
+                                                ? "give all pods the same image"
+                                                : "install the same etcd version on the node")
                                 .then(Remedy.RETRY)
                                 .or(byHand()));
             }

@@ -79,7 +79,7 @@ final class NodeInspections {
             if (failed instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
             }
-            String text = "cannot inspect node %s: %s".formatted(host.name(), failed.getMessage());
+            String text = "cannot inspect %s: %s".formatted(host.name(), failed.getMessage());
             inspection =
                     failed(
                             new Problem(ErrorCode.HOST_INSPECTION_FAILED, text, Remedy.repeat()),

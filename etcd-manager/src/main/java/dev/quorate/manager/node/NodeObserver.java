@@ -147,9 +147,17 @@ public final class NodeObserver {
             return Optional.of(
                     new Problem(
                             ErrorCode.NOT_APPLICABLE,
-                            "%s manages the members of cluster \"%s\", according to node %s"
-                                    .formatted(owner.get(), state.name(), host.name()),
-                            Remedy.check("replace the machine with " + owner.get())));
+                            "%s manages the members of cluster \"%s\", according to %s %s"
+                                    .formatted(
+                                            owner.get(),
+                                            state.name(),
+                                            facts.pod().isPresent() ? "pod" : "node",
+                                            host.name()),
+                            Remedy.check(
+                                    "replace the %s with %s"
+                                            .formatted(
+                                                    facts.pod().isPresent() ? "member" : "machine",
+                                                    owner.get()))));
         }
         try {
             state.claims()

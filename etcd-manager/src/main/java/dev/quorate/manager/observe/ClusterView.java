@@ -74,6 +74,29 @@ public record ClusterView(
         return with(membership, nodes);
     }
 
+    /// Returns these nodes with the probes of a later view, unless the member list has changed
+    /// since.
+    public ClusterView probedAgain(ClusterView later) {
+        if (!later.quorum().held()
+                || !later.membership
+                        .map(Membership::members)
+                        .equals(membership.map(Membership::members))) {
+            return this;
+        }
+        var probed = new ArrayList<HostView>();
+        for (HostView host : hosts) {
+            Optional<Answered> status =
+                    later.memberAt(host.peerUrl()).flatMap(MemberView::answered);
+            probed.add(
+                    status.map(host::withProbe)
+                            .orElse(
+                                    host.withProbe(
+                                            new ProbeResult.NoResponse(
+                                                    "the member does not respond"))));
+        }
+        return later.withNodes(probed);
+    }
+
     /// Returns the view with another member list and other hosts, from which the members are
     /// derived again.
     public ClusterView with(Optional<Membership> list, List<HostView> changed) {

@@ -3,6 +3,7 @@ package dev.quorate.manager.observe;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.spec.value.EtcdVersion;
 
 import java.time.Duration;
@@ -59,13 +60,16 @@ public record NodeView(
     /// @param obsolete whether the log was that of no member when Quorate last saw the member list
     /// @param reachedIndex a Raft index that this data is known to have reached
     /// @param separate present if the node serves a cluster of its own
+    /// @param lastExit why etcd last exited, according to its log
     public record Contents(
             boolean recorded,
             boolean emptied,
             boolean obsolete,
             long reachedIndex,
-            Optional<Separate> separate) {
-        public static final Contents NONE = new Contents(false, false, false, 0, Optional.empty());
+            Optional<Separate> separate,
+            MemberFailure lastExit) {
+        public static final Contents NONE =
+                new Contents(false, false, false, 0, Optional.empty(), MemberFailure.NONE);
     }
 
     /// A cluster that has its own quorum.
@@ -96,7 +100,8 @@ public record NodeView(
     /// only while the pod fails or is blocked.
     ///
     /// @param state the pod's state in words, such as `CrashLoopBackOff after 7 restarts`
-    /// @param volumeProblem why the volume was not read, although the pod fails or is blocked
+    /// @param volumeProblem why the volume was not read, although the pod fails or is blocked, or
+    ///   why a pending pod lacks it
     /// @param unfit why Quorate cannot repair this pod now, such as a rollout or a missing right
     /// @param survivor whether a quorum recovery has blocked the pod. Other pods may then destroy
     ///   its data when it starts.
@@ -106,6 +111,7 @@ public record NodeView(
     /// @param kubectl the start of a kubectl command for the pod's namespace
     public record PodView(
             String name,
+            Phase phase,
             String state,
             boolean volumeRead,
             Optional<Problem> volumeProblem,
@@ -116,6 +122,21 @@ public record NodeView(
             String kubectl) {
         /// Keeps a deleted pod's name taken, so that the StatefulSet starts no successor.
         public static final String FINALIZER = "quorate.dev/blocked";
+
+        /// How far Kubernetes has come with a pod, whether or not it is blocked.
+        public enum Phase {
+            /// The StatefulSet no longer has this replica.
+            SURPLUS,
+            NOT_CREATED,
+            /// The pod's node does not report, so its state is stale.
+            NODE_SILENT,
+            /// etcd has not run yet, as without a node, a volume or the image.
+            PENDING,
+            /// etcd has had its chance, and the pod is not ready.
+            FAILING,
+            /// etcd is starting, ready or stopping.
+            STARTED
+        }
 
         /// Returns the command that releases a pod without any check.
         public static Remedy release(String kubectl, String pod) {
@@ -137,6 +158,7 @@ public record NodeView(
         private PodView afterStep() {
             return new PodView(
                     name,
+                    phase,
                     state,
                     true,
                     Optional.empty(),

@@ -77,7 +77,7 @@ public final class Observer {
         CHANGE,
 
         /// The daemon's periodic check. A recent inspection is reused while etcd responds as
-        /// before.
+        /// before. No volume of a pod is read.
         MONITOR,
 
         /// Reporting to an operator. A server has no more time than both probes of its member, and

@@ -66,7 +66,12 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
             case Intent.Replace replace ->
                     withQuorum(() -> rejoin(replace.target(), "the member is being replaced"));
             case Intent.Reconcile _ ->
-                    withQuorum(() -> rejoin(MemberId.NONE, "the node is not a member"));
+                    withQuorum(() ->
+                            rejoin(
+                                    MemberId.NONE,
+                                    access.statefulSet().isPresent()
+                                            ? "the pod is not a member"
+                                            : "the node is not a member"));
             case Intent.Remove remove -> withQuorum(() -> remove(remove));
             case Intent.Promote(var learner) -> withQuorum(() -> promote(learner));
             case Intent.MoveLeader _ ->
@@ -136,7 +141,9 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
     private Optional<Decision> unusable(List<String> hosts) {
         for (HostView host : named(hosts).toList()) {
             Optional<Refuse> problem = NodeChecks.uninspected(host);
-            if (problem.isPresent() && context.operation().intent() instanceof Intent.Stop) {
+            if (problem.isPresent()
+                    && context.operation().intent() instanceof Intent.Stop
+                    && access.statefulSet().isEmpty()) {
                 return Optional.of(
                         new Refuse(
                                 problem.get().code(),

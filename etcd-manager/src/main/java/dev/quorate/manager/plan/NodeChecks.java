@@ -15,6 +15,7 @@ import dev.quorate.manager.observe.Quorum;
 import dev.quorate.manager.plan.model.ClusterHistory;
 import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -46,6 +47,10 @@ record NodeChecks(PlanContext context) {
 
     private Remedy command(Subcommand subcommand) {
         return subcommand.on(context.spec().name());
+    }
+
+    private String kind() {
+        return context.spec().isStatefulSet() ? "pod" : "node";
     }
 
     private Optional<HostView> anyNode(Predicate<NodeView.Obstacles> condition) {
@@ -115,11 +120,15 @@ record NodeChecks(PlanContext context) {
         }
         return refuse(
                 ErrorCode.SPLIT_BRAIN,
-                "the cluster that responds has only %s, and these nodes may have the data of the real one: %s"
+                "the cluster that responds has only %s, and these %ss may have the data of the real one: %s"
                         .formatted(
                                 Text.count(view().voters().size(), "voter"),
+                                kind(),
                                 String.join(", ", outside)),
-                command(Subcommand.CLUSTER_STATUS)
+                command(
+                                context.spec().isStatefulSet()
+                                        ? Subcommand.DR_RECOVER_QUORUM
+                                        : Subcommand.CLUSTER_STATUS)
                         .then(
                                 command(Subcommand.MEMBER_STOP)
                                         .withAll(outside)
@@ -210,8 +219,10 @@ record NodeChecks(PlanContext context) {
                 command(Subcommand.MEMBER_LIST)
                         .then(
                                 Remedy.check(
-                                        "correct etcd's settings on the node, or `hosts` in the"
-                                                + " spec"));
+                                        context.spec().isStatefulSet()
+                                                ? "correct etcd's settings in the StatefulSet"
+                                                : "correct etcd's settings on the node, or `hosts`"
+                                                        + " in the spec"));
         for (MemberView seen : view().members()) {
             Membership.Member member = seen.member();
             boolean related =
@@ -221,9 +232,9 @@ record NodeChecks(PlanContext context) {
             if (related && !member.peerUrls().equals(List.of(node.peerUrl()))) {
                 return refuse(
                         ErrorCode.RECORD_MISMATCH,
-                        "node %s has the peer URL %s, but member %s has %s"
+                        "%s has the peer URL %s, but member %s has %s"
                                 .formatted(
-                                        host.name(),
+                                        host.label(),
                                         node.peerUrl(),
                                         member.label(),
                                         String.join(",", member.peerUrls())),
@@ -234,14 +245,14 @@ record NodeChecks(PlanContext context) {
                 > 1) {
             return refuse(
                     ErrorCode.RECORD_MISMATCH,
-                    "several nodes have the peer URL " + node.peerUrl(),
+                    "several %ss have the peer URL %s".formatted(kind(), node.peerUrl()),
                     correct);
         }
         if (host.answered().isPresent() && !host.running()) {
             return refuse(
                     ErrorCode.RECORD_MISMATCH,
-                    "%s responds, although etcd is stopped on node %s"
-                            .formatted(node.member(), host.name()),
+                    "%s responds, although etcd is stopped on %s"
+                            .formatted(node.member(), host.label()),
                     correct);
         }
         return Optional.empty();
@@ -272,7 +283,7 @@ record NodeChecks(PlanContext context) {
             if (!learner.member().peerUrls().contains(host.peerUrl())) {
                 return refuse(
                         ErrorCode.UNFINISHED,
-                        "the repair of node %s has not finished".formatted(join.get().host()),
+                        "the repair of %s %s has not finished".formatted(kind(), join.get().host()),
                         command(Subcommand.MEMBER_REPLACE)
                                 .with(join.get().host())
                                 .comment("finishes it")
@@ -454,7 +465,8 @@ record NodeChecks(PlanContext context) {
     }
 
     Refuse notInSpec(String member) {
-        return refusal(NodeView.Problem.of(ExternalSpec.noHostFor(context.spec().name(), member)));
+        ExternalSpec access = ((AdoptedSpec) context.spec()).access();
+        return refusal(NodeView.Problem.of(access.noHostFor(context.spec().name(), member)));
     }
 
     /// Refuses if the nodes have different etcd versions. An image's tag need not be the exact

@@ -324,8 +324,19 @@ public record ExternalSpec(
                 addHosts(cluster));
     }
 
-    /// Returns the refusal of a change to a member whose node is not in the spec.
-    public static OperatorException noHostFor(String cluster, String member) {
+    /// Returns the refusal of a change to a member whose node is not in the spec, or that has no
+    /// pod.
+    public OperatorException noHostFor(String cluster, String member) {
+        if (statefulSet.isPresent()) {
+            return ErrorCode.NOT_APPLICABLE.error(
+                    "StatefulSet %s has no pod for %s".formatted(statefulSet.get().label(), member),
+                    Subcommand.MEMBER_LIST
+                            .on(cluster)
+                            .then(
+                                    Remedy.check(
+                                            "name a pod of the StatefulSet, or scale it up"
+                                                    + " first")));
+        }
         return ErrorCode.NOT_APPLICABLE.error(
                 "the spec of cluster \"%s\" has no host for %s".formatted(cluster, member),
                 addHosts(cluster));

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /// A node on which the kubelet or systemd restarts etcd with fixed flags, unless etcd is blocked.
-/// Debian's unit is not restarted after an error.
+/// Debian's unit is not restarted after an error. In a StatefulSet, [ModelPod] has the block.
 ///
 /// The public members are faults and actions of the owner. The others are the steps of `kubeadm.sh`
 /// and `systemd.sh`.
@@ -39,6 +39,8 @@ public final class ModelNode {
     private final Machine machine;
     private final Installation installation;
     private final List<String> flags;
+    private final Optional<ModelPod> pod;
+    private MemberFailure lastExit = MemberFailure.NONE;
     private final Set<Long> startedIds = new HashSet<>();
 
     /// Whether the manifest is in the kubelet's directory, or the unit starts at boot.
@@ -71,6 +73,21 @@ public final class ModelNode {
         version = world.version();
         configuredPeerUrl = machine.spec().peerUrl();
         machine.hasOwner = true;
+        pod =
+                installation == Installation.STATEFULSET
+                        ? Optional.of(new ModelPod(world, this))
+                        : Optional.empty();
+    }
+
+    public ModelPod pod() {
+        return pod.orElseThrow();
+    }
+
+    /// Returns the last error in a pod's current or previous log, or in the annotation of its
+    /// block.
+    MemberFailure lastExit() {
+        MemberFailure current = machine.facts().failure();
+        return current.equals(MemberFailure.NONE) ? lastExit : current;
     }
 
     Machine machine() {
@@ -99,6 +116,7 @@ public final class ModelNode {
     }
 
     void supervise() {
+        pod.ifPresent(ModelPod::confirmStop);
         if (!machine.up()) {
             off = true;
         } else if (off) {
@@ -110,6 +128,9 @@ public final class ModelNode {
             }
         } else if (hasProcess()) {
             lastRanAt = world.now();
+            if (pod.isPresent() && world.raft().serves(machine.process().orElseThrow())) {
+                lastExit = MemberFailure.NONE;
+            }
         } else if (supervised && givesUp()) {
             supervised = false;
             failed = true;
@@ -135,7 +156,9 @@ public final class ModelNode {
             startedAt = world.now();
             lastRanAt = startedAt;
             world.versions().runs(machine, version);
-            EtcdStartup.of(world, machine, flags).run();
+            lastExit = machine.facts().failure();
+            EtcdStartup.of(world, machine, pod.map(it -> it.prepareStart(flags)).orElse(flags))
+                    .run();
             machine.process().ifPresent(member -> startedIds.add(member.id()));
         }
     }
@@ -188,6 +211,9 @@ public final class ModelNode {
     }
 
     public Activity activity() {
+        if (pod.isPresent()) {
+            return pod.get().activity();
+        }
         if (block != Block.NONE) {
             return block == Block.PARTIAL || mayRun() ? Activity.PARTLY_BLOCKED : Activity.BLOCKED;
         }
@@ -244,6 +270,11 @@ public final class ModelNode {
         if (block == Block.PRESENT) {
             block = Block.PARTIAL;
         }
+    }
+
+    /// Discards the log of a pod that Kubernetes replaces.
+    void forgetLog() {
+        lastExit = MemberFailure.NONE;
     }
 
     void restartClients() {

@@ -13,12 +13,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// The installer and the administrator of an adopted cluster. Node N is host `hN`, and its member
-/// is `etcdN`.
+/// is `etcdN`. In a StatefulSet, both the pod and its member are `etcd-N`.
 public final class ModelOwner {
     private static final Duration SUPERVISION_INTERVAL = Duration.ofMillis(500);
 
     /// etcd accepts a new member once the others have been connected for five seconds.
     private static final Duration SETTLING = Duration.ofSeconds(9);
+
+    public final ModelStatefulSet statefulSet = new ModelStatefulSet();
 
     private final World world;
     private final Installation installation;
@@ -43,12 +45,20 @@ public final class ModelOwner {
         boolean kubeadm = installation == Installation.KUBEADM;
         String peers =
                 IntStream.rangeClosed(1, kubeadm ? node : Math.max(node, members))
-                        .mapToObj(peer -> "etcd%d=%s".formatted(peer, peerUrl(peer)))
+                        .mapToObj(peer -> name(peer) + "=" + peerUrl(peer))
                         .collect(Collectors.joining(","));
         return List.of(
-                "--name=etcd" + node,
+                "--name=" + name(node),
                 "--initial-cluster=" + peers,
                 "--initial-cluster-state=" + (kubeadm && node > 1 ? "existing" : "new"));
+    }
+
+    private String name(int node) {
+        return (hasPods() ? "etcd-" : "etcd") + node;
+    }
+
+    boolean hasPods() {
+        return installation == Installation.STATEFULSET;
     }
 
     void createCluster() {

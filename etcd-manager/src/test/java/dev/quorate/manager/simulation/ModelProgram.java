@@ -148,7 +148,8 @@ public final class ModelProgram {
     }
 
     public NodeHosts nodes(ModelOwner owner, SshHost.Owner manager, DataWriter files) {
-        return new ModelNodeHosts(world, process, owner, manager.claimant(), files);
+        var nodes = new ModelNodeHosts(world, process, owner, manager.claimant(), files);
+        return owner.hasPods() ? new ModelPodHosts(nodes) : nodes;
     }
 
     public FanOut fanOut() {

@@ -41,7 +41,7 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     /// The time that a kubelet has to report a stop, after the pod's grace period.
-    private static final Duration REPORT_MAX = Duration.ofSeconds(60);
+    static final Duration REPORT_MAX = Duration.ofSeconds(60);
 
     /// The shortest wait for a kubelet, whatever the clocks say.
     private static final Duration WAIT_MIN = Duration.ofSeconds(15);

@@ -139,14 +139,20 @@ public final class PodHosts implements NodeHosts {
         Activity activity = blocks(template).activity(pod);
         boolean responds = seen.member(template).flatMap(MemberView::answered).isPresent();
         boolean fails = !responds && process.fails();
-        Optional<Problem> denial = denial(template);
+        // A report needs no rights for a pod that it will not advise to repair.
+        boolean needsRights =
+                purpose == Observer.Purpose.CHANGE || !responds || PodBlocks.hasBlock(pod);
+        Optional<Problem> denial = needsRights ? denial(template) : Optional.empty();
         Volume volume = Volume.SKIPPED;
-        if (activity == Activity.BLOCKED || fails) {
+        if (purpose != Observer.Purpose.MONITOR && (activity == Activity.BLOCKED || fails)) {
             volume = denial.isPresent() ? Volume.unread(denial.get()) : read(template, activity);
+        } else if (process.phase() == PodView.Phase.PENDING && denial.isEmpty()) {
+            volume = ofPendingPod(template);
         }
         var view =
                 new PodView(
                         template.name(),
+                        seen.isSurplus(template) ? PodView.Phase.SURPLUS : process.phase(),
                         process.describe(),
                         volume.data().isPresent(),
                         volume.problem(),
@@ -261,6 +267,16 @@ public final class PodHosts implements NodeHosts {
             return deadline.expired() && !blocked
                     ? Volume.notYet(failed)
                     : Volume.unread(Problem.of(failed));
+        }
+    }
+
+    /// Reads nothing, but reports a missing PVC.
+    private Volume ofPendingPod(EtcdPod template) throws InterruptedException {
+        try {
+            var _ = requireVolumeClaims(template, false);
+            return Volume.SKIPPED;
+        } catch (OperatorException missing) {
+            return Volume.notYet(missing);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.quorate.restore.statefulset;
 
 import dev.quorate.Text;
+import dev.quorate.manager.observe.NodeView.PodView.Phase;
 
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
@@ -68,6 +69,32 @@ record PodProcess(JsonNode pod, String container, Instant now) {
                 || age().filter(age -> age.compareTo(FIRST_START_MAX) > 0).isPresent();
     }
 
+    /// Returns whether the node has not confirmed a deletion in time, as after an eviction from a
+    /// dead node.
+    private boolean deletionIsOverdue() {
+        return age().isPresent()
+                && PodBlocks.deletion(pod)
+                        .filter(end -> end.plus(PodBlocks.REPORT_MAX).isBefore(now))
+                        .isPresent();
+    }
+
+    private boolean isOnSilentNode() {
+        return PodBlocks.deletion(pod).isPresent() ? deletionIsOverdue() : nodeIsSilent();
+    }
+
+    Phase phase() {
+        if (pod.isMissingNode()) {
+            return Phase.NOT_CREATED;
+        }
+        if (isOnSilentNode()) {
+            return Phase.NODE_SILENT;
+        }
+        if (fails()) {
+            return Phase.FAILING;
+        }
+        return age().isEmpty() && PodBlocks.deletion(pod).isEmpty() ? Phase.PENDING : Phase.STARTED;
+    }
+
     private int restarts() {
         return status().path("restartCount").asInt(0);
     }
@@ -81,7 +108,7 @@ record PodProcess(JsonNode pod, String container, Instant now) {
         if (pod.isMissingNode()) {
             return "not created";
         }
-        if (nodeIsSilent() && PodBlocks.deletion(pod).isEmpty()) {
+        if (isOnSilentNode()) {
             return "on node %s, which does not report"
                     .formatted(pod.at("/spec/nodeName").asString(""));
         }

@@ -147,10 +147,14 @@ record PodSurvey(
                 .orElse(EtcdVersion.DEFAULT);
     }
 
+    boolean isSurplus(EtcdPod pod) {
+        int index = index(set, pod.name());
+        return index < 0 || index >= replicas(set);
+    }
+
     /// Returns why a new member must not start in this pod now.
     Optional<Problem> unfit(EtcdPod pod) {
-        int index = index(set, pod.name());
-        if (index < 0 || index >= replicas(set)) {
+        if (isSurplus(pod)) {
             return problem(
                     "it no longer has the replica " + pod.name(),
                     NodeView.PodView.release(StatefulSetApi.kubectl(api.spec()), pod.name())

@@ -15,7 +15,6 @@ import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.state.directory.SettingsConfirmation;
 import dev.quorate.manager.state.directory.SettingsGate;
 
@@ -70,7 +69,7 @@ public record RepairOptIn(AdoptedCluster cluster) {
         }
         for (MemberView voter : view.voters()) {
             if (voter.host().isEmpty()) {
-                throw ExternalSpec.noHostFor(cluster.name(), voter.member().label());
+                throw cluster.noHostFor(voter.member().label());
             }
         }
     }

@@ -11,7 +11,6 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.Journal.Operation;
 import dev.quorate.manager.state.JournalEntry;
@@ -43,7 +42,7 @@ record AdoptedMemberRequests(AdoptedCluster cluster, ClusterView view) {
                 && MemberHosts.sameId(earlier.target(), member)) {
             return earlier;
         }
-        HostView host = MemberHosts.host(view, member, cluster.name());
+        HostView host = MemberHosts.host(view, member, cluster);
         if (with.isPresent() && !with.get().equals(host.name())) {
             throw ErrorCode.USAGE.error(
                     "--with does not apply to an adopted cluster, whose members are replaced in"
@@ -72,7 +71,7 @@ record AdoptedMemberRequests(AdoptedCluster cluster, ClusterView view) {
                 .filter(Intent.Reconcile.class::isInstance)
                 .orElseThrow(() ->
                         ErrorCode.HOST_OCCUPIED.error(
-                                "node %s already has a member".formatted(host.name()),
+                                host.label() + " already has a member",
                                 Subcommand.MEMBER_REPLACE
                                         .on(cluster.name())
                                         .with(host.name())
@@ -104,7 +103,7 @@ record AdoptedMemberRequests(AdoptedCluster cluster, ClusterView view) {
                 .filter(host ->
                         host.name().equals(name) || host.requireNode().member().equals(name))
                 .findFirst()
-                .orElseThrow(() -> ExternalSpec.noHostFor(cluster.name(), name));
+                .orElseThrow(() -> cluster.noHostFor(name));
     }
 
     private HostView onlyFreeHost() {
@@ -112,11 +111,12 @@ record AdoptedMemberRequests(AdoptedCluster cluster, ClusterView view) {
         List<HostView> free =
                 view.hosts().stream().filter(host -> voterOn(host).isEmpty()).toList();
         if (free.isEmpty()) {
-            throw ExternalSpec.noHostFor(cluster.name(), "a new member");
+            throw cluster.noHostFor("a new member");
         }
         if (free.size() > 1) {
             throw ErrorCode.USAGE.error(
-                    "several nodes have no member; name one of them",
+                    "several %ss have no member; name one of them"
+                            .formatted(free.getFirst().requireNode().kind()),
                     Subcommand.MEMBER_ADD.on(cluster.name()).with(free.getFirst().name()));
         }
         return free.getFirst();
@@ -148,9 +148,7 @@ record AdoptedMemberRequests(AdoptedCluster cluster, ClusterView view) {
         return view.members().stream()
                 .map(seen ->
                         seen.host()
-                                .orElseThrow(() ->
-                                        ExternalSpec.noHostFor(
-                                                cluster.name(), seen.member().label()))
+                                .orElseThrow(() -> cluster.noHostFor(seen.member().label()))
                                 .name())
                 .toList();
     }

@@ -7,13 +7,13 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.app.HostInspection;
 import dev.quorate.app.status.StatusService;
+import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.host.MemberRecord;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -122,7 +122,7 @@ public final class MemberHosts {
     }
 
     /// Finds a host by its name or by its member's name or ID. Works without quorum.
-    public static HostView host(ClusterView view, String text, String cluster) {
+    public static HostView host(ClusterView view, String text, Cluster cluster) {
         return view.hosts().stream()
                 .filter(at ->
                         at.spec().name().equals(text)
@@ -145,11 +145,12 @@ public final class MemberHosts {
                 .orElseThrow(() -> noHost(view, text, cluster));
     }
 
-    private static OperatorException noHost(ClusterView view, String text, String cluster) {
-        if (!view.adopted()) {
-            return unknown(text, cluster);
-        }
-        return ExternalSpec.noHostFor(cluster, member(view, text, cluster).member().label());
+    private static OperatorException noHost(ClusterView view, String text, Cluster cluster) {
+        return switch (cluster) {
+            case ManagedCluster _ -> unknown(text, cluster.name());
+            case AdoptedCluster adopted ->
+                    adopted.noHostFor(member(view, text, cluster.name()).member().label());
+        };
     }
 
     /// Returns the number of voters in a member list that a quorum has confirmed. A count from a

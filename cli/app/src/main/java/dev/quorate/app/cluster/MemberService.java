@@ -96,7 +96,7 @@ public final class MemberService {
         }
         var view = cluster.observeWithHosts(Cluster.PROBE_TIMEOUT);
         return members.stream()
-                .map(member -> MemberHosts.host(view, member, cluster.name()).spec().name())
+                .map(member -> MemberHosts.host(view, member, cluster).spec().name())
                 .toList();
     }
 
@@ -355,7 +355,7 @@ public final class MemberService {
     public List<String> logs(Cluster cluster, String member, int lines)
             throws IOException, InterruptedException {
         var view = cluster.observeWithHosts(StatusService.PROBE_TIMEOUT);
-        var host = MemberHosts.host(view, member, cluster.name()).spec();
+        var host = MemberHosts.host(view, member, cluster).spec();
         return cluster.log(host, Math.max(1, lines));
     }
 }

@@ -88,7 +88,7 @@ public final class PauseService {
             Cluster cluster, String member, @Nullable Duration duration, Caller caller)
             throws IOException, InterruptedException {
         var view = cluster.observeWithHosts(Cluster.PROBE_TIMEOUT);
-        var host = MemberHosts.host(view, member, cluster.name());
+        var host = MemberHosts.host(view, member, cluster);
         var name =
                 host.dataOwner()
                         .map(DataOwner::member)

@@ -47,7 +47,10 @@ record Diagnoser(Cluster cluster, ClusterView view) {
                 }
             }
             case AdoptedCluster adopted -> {
-                if (adopted.can(Capability.CHANGE_MEMBERS) && lacksHealthyVoter()) {
+                // A pod shows its own block, and the journal may have been lost with Quorate's pod.
+                if (adopted.can(Capability.CHANGE_MEMBERS)
+                        && !adopted.spec().isStatefulSet()
+                        && lacksHealthyVoter()) {
                     RemediationState journal =
                             cluster.history(new Intent.Repair(), indexes).remediation();
                     stopped = journal.stopped();

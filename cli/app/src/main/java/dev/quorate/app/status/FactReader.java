@@ -12,6 +12,7 @@ import dev.quorate.app.status.model.Condition;
 import dev.quorate.app.status.model.DaemonRecipients;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.app.status.model.PerformanceReport;
+import dev.quorate.app.status.model.PodFacts;
 import dev.quorate.app.status.model.SecondaryReport;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryLedger;
@@ -96,14 +97,15 @@ public record FactReader(
                         rolloutOpen(state, backups.spec(), probe.view()));
         var self = new ClusterFacts.DaemonProcess(ProcessHandle.current().pid(), since);
         return new FactReader(state, DaemonState.RUNNING, Optional.of(self))
-                .read(probe, backups, storeProbe, diagnosis);
+                .read(probe, backups, storeProbe, diagnosis, new PodFacts.Skipped());
     }
 
     ClusterFacts read(
             LiveStatus.Probe probe,
             BackupStatus backups,
             Optional<Condition> storeProbe,
-            Diagnosis diagnosis)
+            Diagnosis diagnosis,
+            PodFacts pods)
             throws IOException {
         ClusterSpec spec = backups.spec();
         return new ClusterFacts(
@@ -121,7 +123,8 @@ public record FactReader(
                 manager(spec, probe.view()),
                 PerformanceReport.current(state, backups.now()),
                 probe.checks(),
-                diagnosis);
+                diagnosis,
+                pods);
     }
 
     /// Reads the journal only if a member runs another version than the spec has.

@@ -11,6 +11,7 @@ import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
 import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.PodFacts;
 import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.apply.CertificateValidity;
@@ -63,11 +64,21 @@ public final class StatusService {
     public ClusterStatus status(@Nullable String name, Duration timeout)
             throws IOException, InterruptedException {
         try (var cluster = clusters.open(name)) {
-            return status(cluster, timeout);
+            return status(cluster, timeout, /* withPods= */ false);
         }
     }
 
-    private ClusterStatus status(Cluster cluster, Duration timeout)
+    /// Like [#status(String, Duration)], but also inspects the pods of a StatefulSet. It reads the
+    /// volume of a pod that fails or is blocked with a temporary Job, so only an operator's command
+    /// may call it.
+    public ClusterStatus statusWithPods(@Nullable String name, Duration timeout)
+            throws IOException, InterruptedException {
+        try (var cluster = clusters.open(name)) {
+            return status(cluster, timeout, /* withPods= */ true);
+        }
+    }
+
+    private ClusterStatus status(Cluster cluster, Duration timeout, boolean withPods)
             throws IOException, InterruptedException {
         Clusters.requireNotDestroyed(cluster);
         IncompleteLifecycle.catchUp(cluster, variables);
@@ -86,7 +97,13 @@ public final class StatusService {
                 new ClusterFacts.Checks(
                         view.hasLateProbe() && processor.starved(),
                         MemberPreflight.rootDenied(cluster.etcd(), view, timeout));
-        return status(cluster, new LiveStatus.Probe(view, certificates, checks), indexes);
+        PodFacts pods = new PodFacts.Skipped();
+        if (withPods
+                && cluster instanceof AdoptedCluster adopted
+                && adopted.spec().isStatefulSet()) {
+            pods = new PodInspection(adopted).inspect(view);
+        }
+        return status(cluster, new LiveStatus.Probe(view, certificates, checks), indexes, pods);
     }
 
     /// Returns whether probes that timed out suggest an outage, although the archive has just
@@ -105,6 +122,12 @@ public final class StatusService {
     /// Evaluates a completed probe.
     ClusterStatus status(Cluster cluster, LiveStatus.Probe probe, Map<MemberId, Long> indexes)
             throws IOException {
+        return status(cluster, probe, indexes, new PodFacts.Skipped());
+    }
+
+    private static ClusterStatus status(
+            Cluster cluster, LiveStatus.Probe probe, Map<MemberId, Long> indexes, PodFacts pods)
+            throws IOException {
         ClusterFacts.Diagnosis diagnosis = new Diagnoser(cluster, probe.view()).diagnose(indexes);
         var reader = FactReader.of(cluster);
         boolean running = reader.daemonState() == ClusterFacts.DaemonState.RUNNING;
@@ -113,7 +136,7 @@ public final class StatusService {
         Optional<Condition> store =
                 running ? ActiveConditions.store(cluster.state()) : Optional.empty();
         return StatusRules.status(
-                reader.read(probe, backups, store, diagnosis), cluster.backupStore());
+                reader.read(probe, backups, store, diagnosis, pods), cluster.backupStore());
     }
 
     /// Lists all clusters. A cluster with unreadable files causes a warning and does not hide the
@@ -131,7 +154,7 @@ public final class StatusService {
                                         .map(Object::toString)
                                         .orElse("unknown"));
                 if (state != State.DESTROYED) {
-                    var status = status(cluster, PROBE_TIMEOUT);
+                    var status = status(cluster, PROBE_TIMEOUT, /* withPods= */ false);
                     rows.add(ClusterSummary.of(status).in(state));
                 } else if (includeDestroyed) {
                     rows.add(

@@ -6,6 +6,7 @@ import dev.quorate.MonotonicClock;
 import dev.quorate.OperatorException;
 import dev.quorate.manager.host.DataFiles;
 import dev.quorate.manager.host.Host;
+import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.FanOut;
@@ -31,8 +32,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Decides from its files whether a member that fails to start is corrupt.
 ///
-/// 1. The daemon or an operation selects a member that has exited after a start, and does not
-///    respond.
+/// 1. The daemon, an operation or the status of a pod selects a member that has exited after a
+///    start, and does not respond.
 /// 2. The files are listed, copied to this machine, read, and listed again. The result is discarded
 ///    if the files that it depends on have changed. A member that serves writes to both its log and
 ///    its database.
@@ -55,6 +56,9 @@ public final class DataDiagnosis implements AutoCloseable {
     /// An operation starts a member again before it waits for a copy, so that the rollback of an
     /// upgrade is not delayed.
     private static final int OPERATION_STARTS = 2;
+
+    /// The most data that is copied while an operator waits for a report.
+    public static final long REPORT_BYTES_MAX = 1L << 30;
 
     private final Source hosts;
     private final DataReader reader;
@@ -190,6 +194,23 @@ public final class DataDiagnosis implements AutoCloseable {
                         view.membership(),
                         view.hosts().stream().map(this::mark).toList())
                 .withVersion(view.version());
+    }
+
+    /// Examines the small members of an adopted cluster that have exited with an error which
+    /// Quorate does not recognize, and returns the view with the results.
+    public ClusterView examineForReport(ClusterView view) {
+        for (HostView host : view.hosts()) {
+            boolean unexplained =
+                    host.requireNode().contents().lastExit().cause() == MemberFailure.Cause.UNKNOWN;
+            if (unexplained && host.dataBytes() <= REPORT_BYTES_MAX && due(host, view)) {
+                examine(host.spec());
+                // A restart during the copy leaves a finding that a second one must confirm.
+                if (discarded.containsKey(host.name())) {
+                    examine(host.spec());
+                }
+            }
+        }
+        return view.withNodes(view.hosts().stream().map(this::mark).toList());
     }
 
     private static boolean examinable(HostView host) {

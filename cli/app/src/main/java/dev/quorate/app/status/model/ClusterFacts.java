@@ -41,7 +41,8 @@ public record ClusterFacts(
         ManagerFacts manager,
         Optional<PerformanceReport> performance,
         Checks checks,
-        Diagnosis diagnosis) {
+        Diagnosis diagnosis,
+        PodFacts pods) {
 
     /// The certificates in the state, and the progress of their rotation.
     public record CertificateFacts(List<Usable> all, Phase rotation) {

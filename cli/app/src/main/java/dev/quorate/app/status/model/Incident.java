@@ -169,7 +169,7 @@ public record Incident(
     private static boolean completesRemedy(Condition first, Condition other) {
         return switch (other.reason()) {
             case JOIN_BLOCKED -> other.subject().equals(first.subject());
-            case SEPARATE_CLUSTER -> true;
+            case SEPARATE_CLUSTER, POD_BLOCKED -> true;
             default -> false;
         };
     }

@@ -215,6 +215,28 @@ public record MemberStatus(
         return hasQuorum ? State.PARTITIONED : State.LEADERLESS;
     }
 
+    /// Returns this member with what its pod shows.
+    ///
+    /// @param evidence replaces the error of the probe
+    public MemberStatus inPod(String pod, State shown, Optional<String> evidence) {
+        return new MemberStatus(
+                name,
+                id,
+                pod,
+                role,
+                shown,
+                version,
+                clientUrl,
+                peerUrl,
+                dbSize,
+                dbSizeInUse,
+                raft,
+                alarms,
+                evidence.map(ErrorText::plain).map(Problem::new).or(() -> problem),
+                lag,
+                uptime);
+    }
+
     /// Returns the name, or the ID if the member has no name yet.
     public String label() {
         return Membership.label(name, id);

@@ -99,6 +99,10 @@ record AdoptedRemedies(ClusterFacts facts, ExternalSpec access) {
     }
 
     Remedy addVoter() {
+        if (facts.spec().isStatefulSet()) {
+            // The condition of each inspected pod has the commands.
+            return new PodRemedies(facts).inspection().orElse(Remedy.NONE);
+        }
         if (!mayChangeMembers()) {
             return runbook();
         }
@@ -123,6 +127,9 @@ record AdoptedRemedies(ClusterFacts facts, ExternalSpec access) {
     }
 
     Remedy endSeparateCluster(EndpointView endpoint) {
+        if (facts.spec().isStatefulSet()) {
+            return new PodRemedies(facts).inspection().orElse(runbook());
+        }
         if (mayFollowWrongCluster()) {
             return Remedy.check(
                             "find out which nodes have the real data, and stop etcd on the others")
@@ -180,6 +187,12 @@ record AdoptedRemedies(ClusterFacts facts, ExternalSpec access) {
 
     boolean canReplace(String name) {
         List<MemberView> voters = facts.view().voters();
+        if (facts.spec().isStatefulSet()) {
+            return voters.size() >= 3
+                    && facts.view().quorum().held()
+                    && !mayFollowWrongCluster()
+                    && !new PodRemedies(facts).anyAhead();
+        }
         return mayChangeMembers()
                 && voters.size() >= 3
                 && voters.stream()

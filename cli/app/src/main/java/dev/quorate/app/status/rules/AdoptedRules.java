@@ -42,6 +42,10 @@ final class AdoptedRules {
     }
 
     static List<Condition> separateClusters(ClusterFacts facts, ExternalSpec access) {
+        if (PodRules.pods(facts).stream().anyMatch(pod -> pod.cause() == PodFault.Cause.SEPARATE)) {
+            // The condition of the pod says more.
+            return List.of();
+        }
         var conditions = new ArrayList<Condition>();
         for (EndpointView endpoint : facts.view().endpoints()) {
             if (endpoint.separate().isPresent()) {

@@ -42,7 +42,10 @@ final class AvailabilityRules {
                             Optional.of(Condition.of(Reason.UNREACHABLE, silence(view)));
                     case NO_MEMBER_LIST -> Optional.of(Condition.of(Reason.UNREACHABLE, NO_LIST));
                     case QUORUM_LOST ->
-                            Optional.of(Condition.of(Reason.QUORUM_LOST, noQuorum(view)));
+                            Optional.of(
+                                    Condition.of(
+                                            Reason.QUORUM_LOST,
+                                            noQuorum(PodRules.outageView(facts))));
                 };
         return outage.map(found -> found.withRemedy(MemberRemedies.forCluster(facts)));
     }

@@ -59,6 +59,8 @@ final class MemberRemedies {
         }
         return switch (facts.spec()) {
             case ManagedSpec _ -> forManagedMember(facts, member);
+            case AdoptedSpec adopted when adopted.isStatefulSet() ->
+                    new PodRemedies(facts).forMember(member);
             case AdoptedSpec adopted ->
                     new AdoptedRemedies(facts, adopted.access())
                             .repair(member)
@@ -93,6 +95,10 @@ final class MemberRemedies {
 
     private static Remedy repairAdopted(ClusterFacts facts) {
         Remedy runbook = Subcommand.DR_RUNBOOK.on(facts.name());
+        if (facts.spec().isStatefulSet()
+                && facts.view().answers().stream().noneMatch(Answered::linearizable)) {
+            return new PodRemedies(facts).forOutage();
+        }
         if (facts.can(Capability.RECOVER_QUORUM)
                 && facts.view().answers().stream().noneMatch(Answered::linearizable)) {
             Remedy start =

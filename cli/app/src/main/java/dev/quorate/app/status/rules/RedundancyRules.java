@@ -117,6 +117,7 @@ final class RedundancyRules {
         List<String> names =
                 facts.members().stream()
                         .filter(member -> member.state() == MemberStatus.State.UNKNOWN)
+                        .filter(member -> !PodRules.explains(facts, member))
                         .map(MemberStatus::label)
                         .toList();
         if (names.isEmpty() || expectsOnlyReachableVoters(facts)) {
@@ -136,16 +137,25 @@ final class RedundancyRules {
         var conditions = new ArrayList<Condition>();
         Availability availability = Availability.of(facts);
         for (MemberStatus member : facts.members()) {
-            if (hasFault(facts, member, availability)) {
+            if (hasFault(facts, member, availability) && !PodRules.explains(facts, member)) {
                 conditions.add(
                         Condition.of(
                                         Reason.MEMBER_UNHEALTHY,
                                         member.label(),
-                                        describe(member, facts.view()))
+                                        describe(member, facts.view()) + inPod(facts, member))
                                 .withRemedy(MemberRemedies.forMember(facts, member)));
             }
         }
         return conditions;
+    }
+
+    private static String inPod(ClusterFacts facts, MemberStatus member) {
+        if (member.state() != MemberStatus.State.UNREACHABLE) {
+            return "";
+        }
+        return PodRules.podOf(facts, member)
+                .map(pod -> ", and the cause is unknown (%s)".formatted(pod.pod().state()))
+                .orElse("");
     }
 
     private static boolean expectsOnlyReachableVoters(ClusterFacts facts) {

@@ -40,6 +40,7 @@ public final class StatusRules {
                             AvailabilityRules.ALL,
                             RedundancyRules.ALL,
                             AdoptedRules.ALL,
+                            PodRules.ALL,
                             IntegrityRules.ALL,
                             ProtectionRules.ALL,
                             StoreRules.ALL,
@@ -111,7 +112,10 @@ public final class StatusRules {
         ClusterView view = facts.view();
         List<Condition> conditions = conditions(facts);
         List<Incident> incidents =
-                Incident.of(conditions, Optional.of(new Incident.Context(view, facts.backups())));
+                Incident.of(
+                        conditions,
+                        Optional.of(
+                                new Incident.Context(PodRules.outageView(facts), facts.backups())));
         Health health = Health.of(conditions);
         Quorum quorum = view.quorum();
         StoreProtection protection =
@@ -143,7 +147,7 @@ public final class StatusRules {
                 view.leader().map(leader -> leader.member().id().toString()),
                 Optional.of(view.revision()).filter(revision -> revision > 0),
                 view.membership().map(Membership::confirmed).orElse(false),
-                facts.members(),
+                PodRules.members(facts),
                 facts.performance().map(PerformanceReport::performance),
                 new ClusterStatus.BackupTarget(
                         store.toString(),
@@ -162,10 +166,24 @@ public final class StatusRules {
                                         holder.since(),
                                         holder.pid())),
                 automation,
-                CertificateRules.beforeOtherRemedies(facts)
-                        .or(() ->
-                                next(incidents, health, automation)
-                                        .map(remedy -> Obstacles.before(remedy, conditions))));
+                withReleases(
+                                CertificateRules.beforeOtherRemedies(facts)
+                                        .or(() ->
+                                                next(incidents, health, automation)
+                                                        .map(remedy ->
+                                                                Obstacles.before(
+                                                                        remedy, conditions)))
+                                        .orElse(Remedy.NONE),
+                                conditions)
+                        .ifAny());
+    }
+
+    /// Adds the steps that release blocked pods, which no worse fault may hide.
+    private static Remedy withReleases(Remedy next, List<Condition> conditions) {
+        return conditions.stream()
+                .filter(each -> each.reason() == Reason.POD_BLOCKED)
+                .flatMap(each -> each.remedy().stream())
+                .reduce(next, Remedy::then);
     }
 
     private static Optional<LineageId> lineage(ClusterFacts facts) {
