@@ -10,6 +10,8 @@ import dev.quorate.ErrorCode;
 import dev.quorate.Remedy;
 import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.simulation.ModelStatefulSet.Access;
+import dev.quorate.manager.state.LockManager.Role;
+import dev.quorate.manager.state.directory.StoredClusterState;
 import dev.quorate.tests.simulation.PodStory.Fault;
 
 import org.junit.jupiter.api.Test;
@@ -17,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -288,11 +291,37 @@ class PodStatusScenariosTest {
     }
 
     @Test
+    void readsNoVolumeWhileAnOperationRuns() throws IOException {
+        play(story -> {
+            story.node(1).pod().block();
+            ModelPorts other = new ModelPorts(story.deployment, "other");
+            other.program.start(() -> {
+                StoredClusterState state =
+                        other.ports()
+                                .state()
+                                .open(story.deployment.home())
+                                .cluster("prod")
+                                .orElseThrow();
+                try (var _ =
+                        state.locks()
+                                .acquire(Role.OPERATION, "member replace", "ops", Duration.ZERO)) {
+                    other.program.sleep(Duration.ofMinutes(1));
+                }
+            });
+            story.deployment.pass(1);
+
+            assertThat(status(story, 3)).contains("etcd-1 is " + BLOCKED, "Next: quorate ops list");
+            assertThat(story.owner.statefulSet.volumeReads).isZero();
+        });
+    }
+
+    @Test
     void onlyTheStatusOfOneClusterReadsAVolume() throws IOException {
         play(story -> {
             story.empty(1);
 
             story.manager.run(List.of("cluster", "list"));
+            assertThat(story.run("member logs etcd-1").expect(0).out()).contains("bootstrapped");
             assertThat(story.owner.statefulSet.volumeReads).isZero();
             status(story, 3);
             assertThat(story.owner.statefulSet.volumeReads).isOne();

@@ -7,6 +7,7 @@ import dev.quorate.tests.support.CommandRun;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// The steps that the tests of a StatefulSet share. Pod `etcd-N` is node N of an [AdoptedStory].
 final class PodStory {
@@ -56,6 +57,16 @@ final class PodStory {
         story.site.wipe(3, false);
         story.forgetWrites();
         assertThat(story.passUntil(() -> story.site.serves(2) && story.site.serves(3))).isTrue();
+    }
+
+    /// Runs an action once, at a command's first side effect after a change such as `stop h1`.
+    static void afterChange(AdoptedStory story, String change, Runnable action) {
+        var done = new AtomicBoolean();
+        story.manager.atEachStep((_, _) -> {
+            if (story.owner.changes().contains(change) && !done.getAndSet(true)) {
+                action.run();
+            }
+        });
     }
 
     /// Returns both outputs of `cluster status`, with single spaces.

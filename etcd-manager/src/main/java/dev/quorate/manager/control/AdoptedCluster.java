@@ -164,10 +164,15 @@ public final class AdoptedCluster extends Cluster {
     public ClusterView withNodesForStatus(ClusterView view)
             throws IOException, InterruptedException {
         if (state().locks().holder(Role.OPERATION).isPresent()) {
-            return context.addNodes(view, Observer.Purpose.MONITOR);
+            return withNodesOnly(view);
         }
         return nodes().diagnosis()
                 .examineForReport(context.addNodes(view, Observer.Purpose.STATUS));
+    }
+
+    /// Adds the nodes or pods to a view, and reads no volume.
+    public ClusterView withNodesOnly(ClusterView view) throws IOException, InterruptedException {
+        return context.addNodes(view, Observer.Purpose.MONITOR);
     }
 
     /// Observes the members, and inspects the nodes of a spec that may differ from the stored one.

@@ -55,6 +55,19 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
         return obstacle.map(context::refuseOrWait);
     }
 
+    /// Refuses to start a pod whose writes the responding members lack, whether or not it is
+    /// blocked.
+    private Optional<Decision> survivor(List<String> hosts) {
+        if (access.statefulSet().isEmpty() || !context.view().quorum().held()) {
+            return Optional.empty();
+        }
+        return named(hosts)
+                .filter(context.view()::lacksWritesOf)
+                .flatMap(host -> checks().ahead(host).stream())
+                .findFirst()
+                .map(context::refuseOrWait);
+    }
+
     private NodeChecks checks() {
         return new NodeChecks(context);
     }
@@ -77,7 +90,7 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
             case Intent.MoveLeader _ ->
                     withQuorum(() -> new ReconcilePlanner(context).moveLeader().orElseThrow());
             case Intent.Defragment defragment -> new DefragPlanner(context, defragment).decide();
-            case Intent.Start(var hosts) -> start(hosts);
+            case Intent.Start(var hosts) -> survivor(hosts).orElseGet(() -> start(hosts));
             case Intent.Stop(var hosts, var accepted) ->
                     unusable(hosts)
                             .or(() -> stopHook(hosts))
@@ -85,6 +98,7 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
             case Intent.Restart(var hosts, var accepted) ->
                     unusable(hosts)
                             .or(() -> stopHook(hosts))
+                            .or(() -> survivor(hosts))
                             .or(() -> unblock(hosts))
                             .orElseGet(() -> processes.restart(hosts, accepted));
             case Intent.Create _,

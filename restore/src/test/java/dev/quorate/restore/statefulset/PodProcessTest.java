@@ -2,6 +2,9 @@ package dev.quorate.restore.statefulset;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.manager.observe.NodeView.PodView.Phase;
+
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +48,26 @@ class PodProcessTest {
 
         assertThat(process.describe()).isEqualTo(state);
         assertThat(process.fails()).isEqualTo(fails);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    STARTED     |          | False | NEW
+                    FAILING     |          | False | restartCount: 1, NEW
+                    PENDING     |          | False | state: {waiting: {reason: ContainerCreating}}
+                    NODE_SILENT |          | True  | OLD
+                    STARTED     | 10:04:30 | True  | OLD
+                    NODE_SILENT | 10:03:00 | True  | OLD
+                    """)
+    void tellsThePhaseOfAPodThatIsNotReady(
+            Phase phase, @Nullable String deleted, String containersReady, String container) {
+        String metadata =
+                deleted == null ? "" : "deletionTimestamp: '2027-01-02T%sZ'".formatted(deleted);
+
+        assertThat(process(metadata, "False", containersReady, container).phase()).isEqualTo(phase);
     }
 
     @Test

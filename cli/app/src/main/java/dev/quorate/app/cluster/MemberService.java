@@ -11,6 +11,7 @@ import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ManagedCluster;
+import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.spec.HostSpec;
@@ -354,7 +355,12 @@ public final class MemberService {
     /// Returns the last lines of a member's etcd log.
     public List<String> logs(Cluster cluster, String member, int lines)
             throws IOException, InterruptedException {
-        var view = cluster.observeWithHosts(StatusService.PROBE_TIMEOUT);
+        ClusterView view =
+                switch (cluster) {
+                    case ManagedCluster _ -> cluster.observeWithHosts(StatusService.PROBE_TIMEOUT);
+                    case AdoptedCluster adopted ->
+                            adopted.withNodesOnly(adopted.observe(StatusService.PROBE_TIMEOUT));
+                };
         var host = MemberHosts.host(view, member, cluster).spec();
         return cluster.log(host, Math.max(1, lines));
     }

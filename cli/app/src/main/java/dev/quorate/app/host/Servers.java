@@ -41,6 +41,10 @@ public record Servers(ClusterSpec spec, Remedy trustCommand) {
                     switch (servers.spec) {
                         case ManagedSpec _ ->
                                 Subcommand.DOCTOR.run().comment("checks this machine");
+                        case AdoptedSpec adopted when adopted.isStatefulSet() ->
+                                Subcommand.CLUSTER_STATUS
+                                        .on(adopted.name())
+                                        .comment("inspects the pods");
                         case AdoptedSpec adopted ->
                                 Subcommand.CLUSTER_ADOPT
                                         .on(adopted.name())

@@ -32,6 +32,7 @@ import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.manager.spec.StatefulSetSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord;
@@ -72,6 +73,7 @@ class AdoptedStatusTest {
     private long separateRevision = 1;
     private List<Integer> seeds = List.of(1, 2, 3);
     private List<Integer> hosts = List.of(1, 2, 3);
+    private Optional<StatefulSetSpec> statefulSet = Optional.empty();
     private Installation installation = Installation.KUBEADM;
     private List<Usable> certificates = List.of();
     private Instant now = Instant.now();
@@ -207,6 +209,29 @@ class AdoptedStatusTest {
         addUnstartedLearner();
 
         assertThat(next()).containsExactly("quorate dr runbook -c dev");
+    }
+
+    @Test
+    void daemonLeadsToTheStatusCommandForThePodsOfAStatefulSet() throws Exception {
+        installation = Installation.STATEFULSET;
+        statefulSet =
+                Optional.of(
+                        new StatefulSetSpec(
+                                "db",
+                                "etcd",
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty()));
+        observe();
+
+        down.add(3);
+        assertThat(next()).containsExactly("quorate cluster status -c dev");
+
+        down.add(2);
+        assertThat(next()).containsExactly("quorate cluster status -c dev");
     }
 
     @Test
@@ -402,7 +427,7 @@ class AdoptedStatusTest {
         var spec =
                 new AdoptedSpec(
                         "dev",
-                        access,
+                        access.withStatefulSet(statefulSet),
                         cluster.spec().policies(),
                         ClusterSpec.ReplacementSettings.OFF);
         var probe = new LiveStatus.Probe(observe(), certificates, ClusterFacts.Checks.NONE);

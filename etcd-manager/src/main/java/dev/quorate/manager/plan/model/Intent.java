@@ -210,6 +210,9 @@ public sealed interface Intent {
 
     /// Returns whether this is the repair of a pod, for which the operator has overridden a check.
     default boolean waives(SafetyCheck check) {
+        if (this instanceof Remove remove) {
+            return check == SafetyCheck.UNREACHABLE_HOSTS && remove.unstoppedOverride().isPresent();
+        }
         return this instanceof Replace replace
                 && replace.overrides().orElse(List.of()).contains(check);
     }

@@ -187,12 +187,7 @@ record AdoptedRemedies(ClusterFacts facts, ExternalSpec access) {
 
     boolean canReplace(String name) {
         List<MemberView> voters = facts.view().voters();
-        if (facts.spec().isStatefulSet()) {
-            return voters.size() >= 3
-                    && facts.view().quorum().held()
-                    && !mayFollowWrongCluster()
-                    && !new PodRemedies(facts).anyAhead();
-        }
+
         return mayChangeMembers()
                 && voters.size() >= 3
                 && voters.stream()

@@ -62,7 +62,9 @@ final class IntegrityRules {
                         ? "the data of %s differs from the other members (HashKV at revision %d)"
                         : "the data of %s differs, and no majority agrees (HashKV at revision %d)";
         Remedy remedy;
-        if (facts.spec() instanceof AdoptedSpec adopted
+        if (facts.spec().isStatefulSet() && last.majority()) {
+            remedy = new PodRemedies(facts).forDifferentData(members.getFirst());
+        } else if (facts.spec() instanceof AdoptedSpec adopted
                 && !new AdoptedRemedies(facts, adopted.access()).canReplace(members.getFirst())) {
             remedy = Subcommand.DR_RUNBOOK.on(facts.name());
         } else if (last.majority()) {

@@ -47,6 +47,17 @@ record PodRemedies(ClusterFacts facts) {
         return PodRules.podOf(facts, member).map(this::logs).orElse(command(Subcommand.DR_RUNBOOK));
     }
 
+    /// Returns the remedy for a member whose data differs from that of the majority. That majority
+    /// may have started empty.
+    Remedy forDifferentData(String member) {
+        return inspection()
+                .orElse(
+                        Remedy.check(
+                                        "check that the other pods have the data to keep, and did"
+                                                + " not start empty")
+                                .then(command(Subcommand.MEMBER_REPLACE).with(member)));
+    }
+
     /// Returns the remedy for a cluster without quorum.
     Remedy forOutage() {
         if (inspection().isPresent()) {
