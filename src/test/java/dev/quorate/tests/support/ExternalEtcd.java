@@ -259,6 +259,15 @@ public final class ExternalEtcd implements AutoCloseable {
         return member;
     }
 
+    /// Adds and starts a learner, and does not wait for it.
+    public EtcdProcess addLearner() throws IOException {
+        var member = prepare();
+        changeMembership(
+                "member", "add", member.name(), "--learner", "--peer-urls=" + member.peerUrl());
+        launch(member, "existing");
+        return member;
+    }
+
     /// Removes a member from the cluster and kills it.
     public void removeMember(EtcdProcess member) throws IOException, InterruptedException {
         members.remove(member);

@@ -99,7 +99,7 @@ public abstract class NodeHostsContract {
             assertThat(facts.log().writer()).isPresent();
             assertRefused(() -> nodes.writeLogHeader(host, HEADER), "is not empty");
             quorate.succeed("member", "start", host.name(), "-c", "prod");
-            assertThat(quorate.run("member", "list", "-c", "prod").out())
+            assertThat(quorate.run("member", "list", "-c", "prod", "-o", "json").out())
                     .contains(facts.log().writer().get().member().toString());
         });
         inNewProcess((nodes, host) -> {

@@ -92,7 +92,7 @@ class StatefulSetRepairIT {
         kubernetes.kubectl("delete", "pv", etcd.namespace() + "-data-etcd-2");
         onVolume("cd ..; rm -r data-etcd-2");
         kubernetes.volume(etcd.namespace(), "data-etcd-2");
-        awaitStatus("already been bootstrapped", "quorate " + REPLACE);
+        awaitStatus("etcd-2 has lost its data", "quorate " + REPLACE);
         String members = memberList();
 
         etcd.register(other, files, withoutPatch());
@@ -204,10 +204,14 @@ class StatefulSetRepairIT {
                 "create rolebinding limited --role limited --serviceaccount %s:limited"
                         .formatted(etcd.namespace()));
         Path file = Files.copy(kubernetes.kubeconfig(), files.resolve("limited.conf"));
-        etcd.kubectl(
-                "--kubeconfig %s config set-credentials limited --token %s"
-                        .formatted(file, etcd.kubectl("create token limited")));
-        etcd.kubectl("--kubeconfig %s config set-context --current --user limited".formatted(file));
+        String config = "--kubeconfig=" + file;
+        kubernetes.kubectl(
+                config,
+                "config",
+                "set-credentials",
+                "limited",
+                "--token=" + etcd.kubectl("create token limited"));
+        kubernetes.kubectl(config, "config", "set-context", "--current", "--user=limited");
         return file;
     }
 

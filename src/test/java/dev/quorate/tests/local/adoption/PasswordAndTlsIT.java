@@ -2,10 +2,12 @@ package dev.quorate.tests.local.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EndpointProbe;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.etcd.WatchStream;
 import dev.quorate.manager.etcd.grpc.ClientCredentials;
@@ -123,6 +125,28 @@ class PasswordAndTlsIT {
                 etcd.issue("client", "unknown", Instant.now());
                 assertAllWork(etcd.endpoints().getFirst(), etcd.credentials());
             }
+        }
+    }
+
+    /// Without its status, a learner would never be promoted.
+    @ParameterizedTest
+    @FieldSource("VERSIONS")
+    void readsTheStatusOfALearnerWithAPassword(String version) throws Exception {
+        try (var etcd = ExternalEtcd.start(version, directory, 1, Transport.PLAIN).enableAuth();
+                var client = new GrpcEtcd(etcd.credentials())) {
+            Endpoint voter = etcd.endpoints().getFirst();
+            Endpoint learner = etcd.addLearner().endpoint();
+            assertThat(client.probe(voter, DEADLINE).linearizable()).isTrue();
+
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> {
+                        EndpointProbe probe = client.probe(learner, DEADLINE);
+                        assertThat(probe.status())
+                                .as(probe.problem())
+                                .hasValueSatisfying(
+                                        status -> assertThat(status.learner()).isTrue());
+                        assertThat(probe.linearizable()).isFalse();
+                    });
         }
     }
 

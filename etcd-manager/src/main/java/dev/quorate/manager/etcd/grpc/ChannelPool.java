@@ -3,11 +3,14 @@ package dev.quorate.manager.etcd.grpc;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
 
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -54,9 +57,23 @@ final class ChannelPool implements AutoCloseable {
             channels.remove(endpoint);
             known.close();
         }
-        var opened = new Connection(open(endpoint), new PasswordLogin(credentials.login()));
+        var opened =
+                new Connection(
+                        open(endpoint),
+                        new PasswordLogin(credentials.login(), () -> othersThan(endpoint)));
         channels.put(endpoint, opened);
         return opened;
+    }
+
+    /// Returns the channels to the other endpoints, first those at which a login has succeeded.
+    private synchronized List<Channel> othersThan(Endpoint endpoint) {
+        return channels.entrySet().stream()
+                .filter(entry -> !entry.getKey().equals(endpoint))
+                .map(Map.Entry::getValue)
+                .filter(other -> !other.isLost())
+                .sorted(Comparator.comparing(other -> !other.login().hasToken()))
+                .map(Connection::anonymous)
+                .toList();
     }
 
     private ManagedChannel open(Endpoint endpoint) throws EtcdException {

@@ -41,6 +41,11 @@ final class Connection {
         return ClientInterceptors.intercept(transport, login);
     }
 
+    /// Returns a channel that sends no token.
+    Channel anonymous() {
+        return transport;
+    }
+
     PasswordLogin login() {
         return login;
     }

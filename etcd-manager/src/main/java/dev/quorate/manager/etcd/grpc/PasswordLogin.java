@@ -22,10 +22,12 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
 /// Adds etcd's authentication token to the calls of one connection, and renews the token.
 ///
@@ -41,6 +43,7 @@ final class PasswordLogin implements ClientInterceptor {
     private static final Duration BACKOFF = Duration.ofSeconds(5);
 
     private final Optional<Login> login;
+    private final Supplier<List<Channel>> others;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile String token = "";
     private @Nullable Rejection rejection;
@@ -50,7 +53,13 @@ final class PasswordLogin implements ClientInterceptor {
 
     /// @param login empty to pass all calls through unchanged
     PasswordLogin(Optional<Login> login) {
+        this(login, List::of);
+    }
+
+    /// @param others the channels to the other members, at which a learner's client logs in
+    PasswordLogin(Optional<Login> login, Supplier<List<Channel>> others) {
         this.login = login;
+        this.others = others;
     }
 
     /// A call that can be repeated if etcd denies it.
@@ -59,6 +68,10 @@ final class PasswordLogin implements ClientInterceptor {
     }
 
     private record Rejection(int passwordHash, Status status, Deadline until) {}
+
+    boolean hasToken() {
+        return !token.isEmpty();
+    }
 
     boolean isConfigured() {
         return login.isPresent();
@@ -115,10 +128,32 @@ final class PasswordLogin implements ClientInterceptor {
         try {
             // A concurrent call may have renewed the token already.
             if (token.equals(stale)) {
-                token = authenticate(login.orElseThrow(), to, options);
+                token = authenticateAnywhere(to, options);
             }
         } finally {
             lock.unlock();
+        }
+    }
+
+    /// A learner demands a token for its status, but issues none (`isRPCSupportedForLearner` in
+    /// `server/etcdserver/api/v3rpc/util.go`, 3.5). Every member accepts the token of another.
+    private String authenticateAnywhere(Channel to, CallOptions options)
+            throws StatusException, InterruptedException {
+        try {
+            return authenticate(login.orElseThrow(), to, options);
+        } catch (StatusException refused) {
+            if (!GrpcFailures.errorText(refused.getStatus())
+                    .endsWith("rpc not supported for learner")) {
+                throw refused;
+            }
+            for (Channel other : others.get()) {
+                try {
+                    return authenticate(login.orElseThrow(), other, options);
+                } catch (StatusException failed) {
+                    refused.addSuppressed(failed);
+                }
+            }
+            throw refused;
         }
     }
 

@@ -109,7 +109,7 @@ record PodFault(ClusterView view, HostView host, PodView pod) {
     private Optional<Cause> membership() {
         // The log may be that of an earlier member, whose data is already quarantined.
         boolean hasData = host.data() == HostView.Data.PRESENT;
-        if (hasData && failure().cause() == MemberFailure.Cause.REMOVED) {
+        if (hasData && failure().cause() == MemberFailure.Cause.REMOVED && !bootstrappedAgain()) {
             return Optional.of(Cause.REMOVED);
         }
         if (member().isPresent() || view.membership().filter(Membership::confirmed).isEmpty()) {
@@ -146,7 +146,19 @@ record PodFault(ClusterView view, HostView host, PodView pod) {
     }
 
     private boolean isRolledBack() {
-        return failure().cause() == MemberFailure.Cause.ROLLED_BACK || node().contents().emptied();
+        return failure().cause() == MemberFailure.Cause.ROLLED_BACK
+                || node().contents().emptied()
+                || bootstrappedAgain();
+    }
+
+    /// Returns whether the log has another ID than the pod's member, and only the entries of a
+    /// bootstrap. On an empty volume, a pod that was once repaired takes its first ID again, and
+    /// etcd then says that it was removed.
+    private boolean bootstrappedAgain() {
+        return hasLog()
+                && !host.hasLogOf(MemberId.NONE)
+                && member().filter(seen -> !host.hasLogOf(seen.member().id())).isPresent()
+                && node().contents().reachedIndex() <= view.members().size();
     }
 
     private Cause otherCause() {
