@@ -1,5 +1,6 @@
 package dev.quorate.cli.restore;
 
+import dev.quorate.OperatorException;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
 import dev.quorate.app.cluster.ChangeResult;
@@ -32,7 +33,10 @@ import java.util.Optional;
             "Recover a cluster that has lost quorum",
             "First starts the members whose data is intact. If that does not restore quorum,"
                 + " compares the surviving members with the backups, and rebuilds the cluster in"
-                + " place from the source that loses least."
+                + " place from the source that loses least.",
+            "The pods of a StatefulSet are blocked before they are read, because empty pods can"
+                + " destroy their data. The command asks first, and they stay blocked if it does"
+                + " not finish."
         },
         footer = {
             "  quorate dr recover-quorum -c prod",
@@ -77,12 +81,20 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
 
             QuorumRecovery recovery = services().quorumRecovery(cluster, planner, terminal);
             Wanted wanted = from == null ? Wanted.BEST : new Wanted.Named(from);
-            return switch (recovery.restartOrPlan(wanted, flow.change.dryRun)) {
-                case QuorumRecovery.QuorumRestored(var result) ->
-                        printRestored(result, cluster.name(), terminal);
-                case QuorumRecovery.ReplacementNeeded(var plan) ->
-                        flow.execute(service.runFor(planner), plan, true, terminal);
-            };
+            QuorumRecovery.Consent consent =
+                    consequence ->
+                            terminal.confirmByName(
+                                    flow.change, flow.confirm(), cluster.name(), consequence);
+            try {
+                return switch (recovery.restartOrPlan(wanted, flow.change.dryRun, consent)) {
+                    case QuorumRecovery.QuorumRestored(var result) ->
+                            printRestored(result, cluster.name(), terminal);
+                    case QuorumRecovery.ReplacementNeeded(var plan) ->
+                            flow.execute(service.runFor(planner), plan, true, terminal);
+                };
+            } catch (OperatorException failed) {
+                throw recovery.explain(failed);
+            }
         }
     }
 
@@ -98,7 +110,7 @@ public final class DrRecoverQuorumCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /// Refuses a StatefulSet, whose pods Kubernetes restarts and whose runbook has the recovery.
+    /// Refuses an installation that has its own recovery, such as k3s.
     private Cluster open() throws IOException {
         try (var cluster = clusters().open(flow.option.required())) {
             // If only the hosts are missing, the planner explains how to add them.

@@ -225,17 +225,28 @@ public record ClusterView(
             return false;
         }
         long reached = host.requireNode().contents().reachedIndex();
-        boolean neverServed =
-                memberAt(host.peerUrl())
-                        .map(MemberView::member)
-                        .filter(member -> !member.learner() && member.clientUrls().isEmpty())
-                        .isPresent();
+        // The stop hook of a blocked survivor removes its member from whichever cluster responds.
+        boolean unlisted =
+                memberAt(host.peerUrl()).isEmpty()
+                        && host.requireNode().pod().filter(NodeView.PodView::survivor).isPresent();
+        boolean neverServed = unlisted || hasUnservedMemberAt(host.peerUrl());
         // A bootstrap and a restore commit one entry for each member.
         boolean servedBefore =
                 host.requireNode().pod().isPresent()
                         && !host.hasLogOf(MemberId.NONE)
                         && reached > members.size();
         return reached > appliedIndexMax() || (neverServed && servedBefore);
+    }
+
+    /// Returns whether the responding members have bootstrapped their cluster with a member at this
+    /// URL that has never served in it. A bootstrap names all members, whereas one that is added
+    /// later has no name. Each member publishes its client URLs when it first has a leader
+    /// (`publishV3` in `etcdserver/server.go`, 3.6).
+    public boolean hasUnservedMemberAt(String peerUrl) {
+        return memberAt(peerUrl)
+                .map(MemberView::member)
+                .filter(member -> !member.name().isEmpty() && member.clientUrls().isEmpty())
+                .isPresent();
     }
 
     /// Returns the status of every endpoint that responded, even if there is no member list.

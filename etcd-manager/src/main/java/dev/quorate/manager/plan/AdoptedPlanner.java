@@ -51,6 +51,8 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
         Optional<Refuse> obstacle = NodeChecks.uninspected(host);
         if (obstacle.isEmpty() && context.view().quorum().held()) {
             obstacle = checks().ahead(host);
+        } else if (obstacle.isEmpty()) {
+            obstacle = checks().survivorWithoutQuorum(host);
         }
         return obstacle.map(context::refuseOrWait);
     }

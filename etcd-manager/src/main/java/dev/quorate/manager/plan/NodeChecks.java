@@ -382,6 +382,24 @@ record NodeChecks(PlanContext context) {
         return Optional.empty();
     }
 
+    /// Refuses to release a pod that a quorum recovery has blocked, while no cluster shows which
+    /// data counts. The log of a pod that has bootstrapped again has the same IDs as a survivor's,
+    /// and only a recovery compares their entries.
+    Optional<Refuse> survivorWithoutQuorum(HostView host) {
+        Optional<NodeView.PodView> pod =
+                host.requireNode().pod().filter(NodeView.PodView::survivor);
+        if (pod.isEmpty() || !host.requireNode().blocked() || view().hosts().size() == 1) {
+            return Optional.empty();
+        }
+        return refuse(
+                ErrorCode.UNSAFE,
+                "cannot start pod %s without quorum: a quorum recovery has blocked it, because pods that have started empty can destroy its data"
+                        .formatted(host.name()),
+                command(Subcommand.DR_RECOVER_QUORUM)
+                        .comment("compares the volumes, and asks before it replaces data")
+                        .or(pod.get().release().comment("only if no pod has lost its volume")));
+    }
+
     /// Refuses to stop a pod that is meant to start again with its data, if that may remove its
     /// member.
     Optional<Refuse> stopHook(HostView host) {

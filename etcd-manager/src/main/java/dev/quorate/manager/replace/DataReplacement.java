@@ -304,7 +304,7 @@ public record DataReplacement(
                 case DONE -> {
                     return intact.placements();
                 }
-                case LOST -> throw lost(record, driver.recoversQuorum());
+                case LOST -> throw lost(record);
             }
             applied.accept(phase);
             if (phase != Phase.VERIFY) {
@@ -351,29 +351,14 @@ public record DataReplacement(
     }
 
     /// Returns the error for a replacement in phase [Phase#LOST].
-    ///
-    /// @param recoversQuorum see [InPlaceDriver#recoversQuorum]
-    public static OperatorException lost(ClusterRecord record, boolean recoversQuorum) {
+    public static OperatorException lost(ClusterRecord record) {
         return ErrorCode.QUORUM_LOST.error(
                 "cannot resume the restore: its members were started and may have served clients,"
                         + " but most of them are unreachable or have lost their data",
                 "The remaining members and the data from before the restore were not changed.",
-                afterLoss(record, recoversQuorum));
-    }
-
-    private static Remedy afterLoss(ClusterRecord record, boolean recoversQuorum) {
-        if (recoversQuorum) {
-            return Subcommand.DR_RECOVER_QUORUM
-                    .on(record.name())
-                    .comment("recovers from the remaining members");
-        }
-        if (record.inPlace().orElseThrow().request().equals(Request.UNDO)) {
-            return Subcommand.RESTORE_RUN
-                    .on(record.name())
-                    .with("--latest", "--in-place")
-                    .comment("restores the newest backup");
-        }
-        return undo(record);
+                Subcommand.DR_RECOVER_QUORUM
+                        .on(record.name())
+                        .comment("recovers from the remaining members"));
     }
 
     private static Remedy undo(ClusterRecord record) {

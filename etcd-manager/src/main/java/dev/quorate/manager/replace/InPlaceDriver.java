@@ -47,8 +47,8 @@ public interface InPlaceDriver extends AutoCloseable {
         return observation.take();
     }
 
-    /// Returns the members of the record's incarnation that are running. A StatefulSet reports
-    /// none, because its running pods may be in a crash loop.
+    /// Returns the members of the record's incarnation that are running. A StatefulSet reports only
+    /// its ready pods, because the others may be in a crash loop.
     ///
     /// @param seen as for [#report(ClusterView)]
     default RunningMembers running(ClusterView seen) throws IOException, InterruptedException {
@@ -57,11 +57,6 @@ public interface InPlaceDriver extends AutoCloseable {
 
     /// Returns the etcd version that the members last ran.
     EtcdVersion version() throws IOException, InterruptedException;
-
-    /// Returns whether `dr recover-quorum` supports this target.
-    default boolean recoversQuorum() {
-        return true;
-    }
 
     /// Returns how much longer the members take to stop and start than those of a new cluster take
     /// to start.

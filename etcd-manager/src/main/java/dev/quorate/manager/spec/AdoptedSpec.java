@@ -80,7 +80,8 @@ public record AdoptedSpec(
             return Set.of(
                     Capability.CHANGE_MEMBER_LIST,
                     Capability.CHANGE_MEMBERS,
-                    Capability.REPLACE_DATA);
+                    Capability.REPLACE_DATA,
+                    Capability.RECOVER_QUORUM);
         }
         if (!access.installation().managesMembers()) {
             return Set.of(Capability.CHANGE_MEMBER_LIST);

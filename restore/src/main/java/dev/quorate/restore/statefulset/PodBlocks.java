@@ -29,7 +29,8 @@ import java.util.Optional;
 ///
 /// @param container the name of etcd's container
 record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
-    /// Marks a pod that a quorum recovery has blocked.
+    /// Marks a pod that a quorum recovery has blocked. The value is the etcd version, which a
+    /// stopped member no longer reports.
     static final String SURVIVOR = "quorate.dev/survivor";
 
     /// Keeps the log line that explains why etcd failed, because the kubelet deletes the log.
@@ -83,10 +84,29 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
     /// also fails the pods of a dead node (`pkg/controller/podgc`, 1.34). Only the kubelet reports
     /// a terminated container.
     private static boolean hasStopped(JsonNode pod, String container) {
+        return isAbandoned(pod) ? deletion(pod).isPresent() : isConfirmedStopped(pod, container);
+    }
+
+    /// Returns whether etcd may run in a pod whose node has stopped reporting. The operator's
+    /// earlier word does not count here.
+    boolean isOnSilentNode(JsonNode pod) {
+        return isOnSilentNode(pod, container, clock.instant());
+    }
+
+    static boolean isOnSilentNode(JsonNode pod, String container, Instant now) {
+        if (isConfirmedStopped(pod, container)) {
+            return false;
+        }
+        return isAbandoned(pod)
+                || new PodProcess(pod, container, now).nodeIsSilent()
+                || (deletion(pod).isPresent() && isOverdue(pod, now));
+    }
+
+    private static boolean isConfirmedStopped(JsonNode pod, String container) {
         if (deletion(pod).isEmpty()) {
             return false;
         }
-        if (isAbandoned(pod) || !pod.path("spec").has("nodeName")) {
+        if (!pod.path("spec").has("nodeName")) {
             return true;
         }
         JsonNode status = PodStatus.container(pod, container);
@@ -119,7 +139,7 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
                     creation = Deadline.after(REPORT_MAX);
                     if (!begin(found.get(), annotations)
                             && patience.expired()
-                            && isOverdue(found.get())) {
+                            && isOverdue(found.get(), clock.instant())) {
                         giveUp(found.get(), abandon);
                         patience = Deadline.after(WAIT_MIN);
                     }
@@ -127,6 +147,31 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
                 Deadline.pause(POLL_INTERVAL);
             }
         }
+    }
+
+    /// Begins to block a pod, if it exists, and does not wait. A pod that is already blocked gets
+    /// only the annotations.
+    void beginOrAnnotate(String name, Map<String, String> annotations) throws InterruptedException {
+        while (true) {
+            Optional<JsonNode> found =
+                    api.get("pods", name).filter(pod -> hasBlock(pod) || deletion(pod).isEmpty());
+            if (found.isEmpty()) {
+                return;
+            }
+            if (patch(found.get(), true, annotations)) {
+                if (deletion(found.get()).isEmpty()) {
+                    api.deletePod(found.get(), /* force= */ false);
+                }
+                return;
+            }
+        }
+    }
+
+    /// Removes one annotation from a blocked pod.
+    void removeAnnotation(String name, String key) throws InterruptedException {
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        patch.withObject("/metadata/annotations").putNull(key);
+        api.require(api.client().send("PATCH", api.path("pods", name), patch));
     }
 
     /// Adds the finalizer and deletes the pod. Returns false if it was already deleted.
@@ -141,8 +186,8 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
         return true;
     }
 
-    private boolean isOverdue(JsonNode pod) {
-        return deletion(pod).orElseThrow().plus(REPORT_MAX).isBefore(clock.instant());
+    private static boolean isOverdue(JsonNode pod, Instant now) {
+        return deletion(pod).orElseThrow().plus(REPORT_MAX).isBefore(now);
     }
 
     private void requireInTime(String name, Deadline creation) {

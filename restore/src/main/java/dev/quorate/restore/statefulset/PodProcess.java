@@ -52,7 +52,7 @@ record PodProcess(JsonNode pod, String container, Instant now) {
     /// Returns whether the status is probably stale. For a silent node, the control plane marks the
     /// pods as not ready, but not their containers (`MarkPodsNotReady` in
     /// `pkg/controller/util/node`, 1.34).
-    private boolean nodeIsSilent() {
+    boolean nodeIsSilent() {
         return condition("Ready").path("status").asString("").equals("False")
                 && condition("ContainersReady").path("status").asString("").equals("True")
                 && !pod.path("spec").has("readinessGates");

@@ -47,13 +47,14 @@ final class PodStartup {
     private static final String INSTALLED = "The restored data is installed on every volume.";
 
     private final StatefulSetApi api;
-    private final List<String> names;
+
     private final String container;
     private final InstantSource clock;
     private final NoticeListener notes;
 
     private Optional<Instant> servingSince = Optional.empty();
     private boolean awaited;
+    private List<String> names;
 
     PodStartup(StatefulSetApi api, List<EtcdPod> pods, InstantSource clock, NoticeListener notes) {
         this.api = api;
@@ -71,6 +72,11 @@ final class PodStartup {
                         container.at("/readinessProbe/initialDelaySeconds").asInt(0));
         return POD_REPLACEMENT.plusSeconds(
                 delay + container.at("/readinessProbe/periodSeconds").asInt(0) / 2);
+    }
+
+    /// Follows only these pods, because the others are left out.
+    void expect(List<String> pods) {
+        names = pods;
     }
 
     /// Returns since when etcd has had both quorum and a ready pod.
@@ -142,7 +148,10 @@ final class PodStartup {
     }
 
     private List<PodStatus> read() throws InterruptedException {
-        return api.pods().stream().map(pod -> PodStatus.of(pod, container)).toList();
+        return api.pods().stream()
+                .map(pod -> PodStatus.of(pod, container))
+                .filter(pod -> names.contains(pod.name()))
+                .toList();
     }
 
     /// Returns the names of the pods that are not ready, or do not exist.

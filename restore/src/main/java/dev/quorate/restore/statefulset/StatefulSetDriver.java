@@ -9,6 +9,9 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.SafetyCheck;
+import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.io.DiskReserve;
 import dev.quorate.manager.apply.RestoredData.NewCluster;
 import dev.quorate.manager.control.AdoptedCluster;
@@ -22,16 +25,22 @@ import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.DataReport.Activity;
 import dev.quorate.manager.replace.InPlaceDriver;
+import dev.quorate.manager.replace.InPlaceHosts;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.replace.ReplacementSnapshot;
+import dev.quorate.manager.replace.RunningMembers;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Incarnation;
+import dev.quorate.manager.state.ClusterRecord;
+import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.manager.state.LockManager;
 import dev.quorate.manager.state.LockManager.HeldLock;
 import dev.quorate.restore.external.ExternalSteps;
 import dev.quorate.restore.external.ExternalSteps.Step;
 import dev.quorate.restore.external.MarkedData;
+
+import org.jspecify.annotations.Nullable;
 
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -40,6 +49,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,6 +59,9 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// The restored members keep the StatefulSet's cluster token, and so usually their IDs. With
 /// another token, pods with empty volumes would form a second cluster. See ADR 7.
+///
+/// A pod on a dead node can be left out. It is then no member, which changes the cluster ID, so the
+/// restored members reject its old process. It stays blocked until `member replace` adds it.
 public final class StatefulSetDriver implements InPlaceDriver {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
     private static final int CONFLICTS_MAX = 10;
@@ -68,6 +81,10 @@ public final class StatefulSetDriver implements InPlaceDriver {
     private final NoticeListener notes;
     private final Starting starting;
     private final PodStartup startup;
+    private final StatefulSetPods pods;
+
+    /// The pods whose volumes are not used. They are found once, before the first Job.
+    private @Nullable List<String> unreachable;
 
     /// The last output of `facts`, by pod.
     private final Map<String, List<String>> facts = new ConcurrentHashMap<>();
@@ -85,7 +102,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
         void accept(long clusterId) throws InterruptedException;
     }
 
-    /// Supplies the etcd version of the newest backup, for an image with a tag such as `latest`.
+    /// Supplies the etcd version of a member or of the newest backup, for an image with a tag such
+    /// as `latest`.
     public interface BackedUpVersion {
         Optional<EtcdVersion> read() throws IOException;
     }
@@ -106,16 +124,56 @@ public final class StatefulSetDriver implements InPlaceDriver {
         this.cluster = cluster;
         this.api = api;
         this.set = StatefulSetMembers.read(api, cluster, api.statefulSet());
+        this.pods = new StatefulSetPods(api, set, clock, options.skipUnreachable());
+        Optional<EtcdVersion> known =
+                set.version().isPresent() ? set.version() : pods.versionOfSurvivors();
         this.lastVersion =
-                set.version().isPresent()
-                        ? set.version().get()
-                        : backedUp.read().orElseThrow(this::unknownVersion);
+                known.isPresent() ? known.get() : backedUp.read().orElseThrow(this::unknownVersion);
         this.jobs = new VolumeJobs(api);
         this.steps = new ExternalSteps(cluster, options, clock, notes);
         this.timeout = options.timeout();
         this.notes = notes;
         this.starting = starting;
         this.startup = new PodStartup(api, set.pods(), clock, notes);
+    }
+
+    public StatefulSetPods pods() {
+        return pods;
+    }
+
+    private List<String> unreachable() throws IOException, InterruptedException {
+        if (unreachable == null) {
+            // Without these rights, the first Job would fail without a reason, or be left behind.
+            new RestoreRights(api, set.object()).require();
+            unreachable = pods.unreachable(jobs, leftOut());
+        }
+        return unreachable;
+    }
+
+    private List<EtcdPod> reachable() throws IOException, InterruptedException {
+        List<String> skipped = unreachable();
+        return set.pods().stream().filter(pod -> !skipped.contains(pod.name())).toList();
+    }
+
+    /// Returns the pods that have no member in the unfinished replacement.
+    private List<String> leftOut() throws IOException {
+        ClusterRecord record = cluster.record();
+        return record.state() == ClusterRecord.State.RESTORING
+                ? without(record.restore())
+                : List.of();
+    }
+
+    private List<String> without(Intent.Restore request) {
+        return pods.names().stream().filter(name -> !hosts(request).contains(name)).toList();
+    }
+
+    private static List<String> hosts(Intent.Restore request) {
+        return request.placements().stream().map(Intent.Placement::host).toList();
+    }
+
+    /// Returns all members of the replacement in the record.
+    private List<Intent.Placement> placed() throws IOException {
+        return cluster.record().restore().placements();
     }
 
     /// Records a restore that the StatefulSet shows.
@@ -160,7 +218,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
             inspect();
         }
         var object = api.statefulSet();
-        var pods = api.pods().stream().map(StatefulSetApi::name).toList();
+        var existing = api.pods().stream().map(StatefulSetApi::name).toList();
         var wanted = object.at("/spec/replicas").asInt(1) > 0;
         var quorum = wanted && healthy;
         var unfinished =
@@ -168,23 +226,43 @@ public final class StatefulSetDriver implements InPlaceDriver {
                         .filter(last -> !last.finished())
                         .map(RestoreAnnotation::incarnation)
                         .orElse(Incarnation.NONE);
-        var members =
-                set.pods().stream()
-                        .map(pod ->
-                                new MarkedData(
-                                        set.placement(pod),
-                                        Activity.of(quorum, wanted || pods.contains(pod.name())),
-                                        directories(pod, unfinished)))
-                        .toList();
+        List<String> fenced = leftOut().stream().filter(pods.blocked()::contains).toList();
+        var members = new ArrayList<MarkedData>();
+        for (EtcdPod pod : reachable()) {
+            // Any other blocked pod counts as running until the stop has released it.
+            Activity activity =
+                    fenced.contains(pod.name())
+                            ? Activity.STOPPED
+                            : Activity.of(quorum, wanted || existing.contains(pod.name()));
+            members.add(new MarkedData(set.placement(pod), activity, directories(pod, unfinished)));
+        }
         return MarkedData.report(members, cluster.record(), Instant.EPOCH);
     }
 
     private void inspect() throws IOException, InterruptedException {
+        List<EtcdPod> reachable = reachable();
         if (facts.isEmpty()) {
-            // Without these rights, the first Job would fail without a reason, or be left behind.
-            new RestoreRights(api, set.object()).require();
+            pods.requireSharedVolumes();
         }
-        onAll(set.pods(), pod -> facts.put(pod.name(), jobs.call(pod, "facts").lines().toList()));
+        onAll(reachable, pod -> facts.put(pod.name(), readFacts(pod)));
+    }
+
+    private List<String> readFacts(EtcdPod pod) throws IOException, InterruptedException {
+        try {
+            return jobs.call(pod, "facts").lines().toList();
+        } catch (OperatorException failed) {
+            if (failed.code() == ErrorCode.HOST_UNREACHABLE && pods.isUnscheduled(pod.name())) {
+                throw failed.withRemedy(
+                        failed.remedy()
+                                .or(
+                                        Remedy.repeat()
+                                                .overriding(SafetyCheck.UNREACHABLE_HOSTS)
+                                                .comment(
+                                                        "only if the volume's node is powered"
+                                                                + " off")));
+            }
+            throw failed;
+        }
     }
 
     private List<String> facts(EtcdPod pod) {
@@ -219,8 +297,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
     }
 
     @Override
-    public boolean recoversQuorum() {
-        return false;
+    public RunningMembers running(ClusterView seen) throws InterruptedException {
+        return pods.running(seen);
     }
 
     @Override
@@ -234,14 +312,24 @@ public final class StatefulSetDriver implements InPlaceDriver {
         plannedHealthy = seen.voters().stream().anyMatch(MemberView::healthy);
         var _ = unchanged(true);
         steps.requireVersion(version, lastVersion);
-        var request = new Intent.Restore(incarnation, set.placements());
-        return new Layout(
-                request,
-                List.of(),
-                remaining(request, Phase.STAGE),
-                List.of(
-                        "StatefulSet %s at %s is scaled to zero. Pause any operator or GitOps controller that would scale it up."
-                                .formatted(api.spec().label(), api.client().server())));
+        pods.requireSharedVolumes();
+        List<String> omitted = unreachable();
+        pods.requireOmittable(omitted);
+        var request =
+                new Intent.Restore(incarnation, reachable().stream().map(set::placement).toList());
+        var consequences = new ArrayList<String>();
+        consequences.add(
+                "StatefulSet %s at %s is scaled to zero. Pause any operator or GitOps controller that would scale it up."
+                        .formatted(api.spec().label(), api.client().server()));
+        if (!omitted.isEmpty()) {
+            consequences.add(
+                    "These pods are left out, and stay blocked: %s. The cluster has %s until you add them back, one at a time; the result shows how."
+                            .formatted(
+                                    String.join(", ", omitted),
+                                    Text.count(request.placements().size(), "member")));
+            consequences.add(InPlaceHosts.RISK);
+        }
+        return new Layout(request, omitted, remaining(request, Phase.STAGE), consequences);
     }
 
     /// Repeats the checks, and returns the StatefulSet's resource version.
@@ -278,6 +366,9 @@ public final class StatefulSetDriver implements InPlaceDriver {
                 Prerequisite.readOnly(
                         "the admission rules",
                         new RestoreRights(api, set.object())::requireAdmittedScaling),
+                Prerequisite.readOnly(
+                        "the rights for blocked pods",
+                        () -> pods.requireRightsForBlocks(without(request))),
                 Prerequisite.withSideEffects(VOLUMES, this::requireUsableVolumes));
     }
 
@@ -286,7 +377,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
         // A running member has a database and a log, wherever its template seems to put them.
         var serving = report.hosts().getFirst().activity() == Activity.SERVING;
         var lost =
-                set.pods().stream()
+                reachable().stream()
                         .filter(pod ->
                                 facts(pod).contains("no-log")
                                         ? serving || pod.mayHideWalDir()
@@ -303,7 +394,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
                             "set external.statefulSet.dataDir and walDir in the spec to the"
                                     + " directories that etcd uses"));
         }
-        onAll(set.pods(), pod -> jobs.call(pod, "preflight"));
+        onAll(reachable(), pod -> jobs.call(pod, "preflight"));
     }
 
     @Override
@@ -344,7 +435,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
                 steps.stage(
                         source,
                         members,
-                        new NewCluster(set.peers(), incarnation, set.clusterToken()),
+                        new NewCluster(
+                                set.peers(request.placements()), incarnation, set.clusterToken()),
                         this::requireSpace,
                         (member, directory) ->
                                 jobs.stage(set.pod(member.host()), incarnation, directory));
@@ -355,6 +447,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
             case PUBLISH -> {
                 lock.check();
                 requireNoneSkipped(request);
+                startup.expect(hosts(cluster.record().restore()));
                 startup.awaitIfResumed(Deadline.after(timeout));
                 lock.check();
                 save(set.pods().size(), true);
@@ -396,13 +489,15 @@ public final class StatefulSetDriver implements InPlaceDriver {
 
     private void stop() throws IOException, InterruptedException {
         released = false;
+        List<String> leftOut = leftOut();
+        pods.leaveOut(leftOut);
         save(0, false);
         // With OrderedReady, the controller deletes no pod while an earlier one is not ready.
         for (var pod : api.pods()) {
             var _ = api.delete("pods", StatefulSetApi.name(pod));
         }
         if (!Deadline.after(timeout)
-                .await(POLL_INTERVAL, () -> api.pods().isEmpty() || requireStopped())) {
+                .await(POLL_INTERVAL, () -> requireStopped() || pods.releaseStopped(leftOut))) {
             throw ErrorCode.TIMED_OUT.error(
                     "the pods of StatefulSet %s did not stop in time".formatted(api.spec().label()),
                     api.kubectl("get pods -o wide"));
@@ -424,14 +519,15 @@ public final class StatefulSetDriver implements InPlaceDriver {
         var report = report();
         var _ = requireStopped();
         // The operator may have stopped the pods, and then nothing has been saved yet.
+        pods.leaveOut(leftOut());
         save(0, false);
         try {
             onAll(
-                    set.pods(),
-                    pod -> {
-                        var old = report.on(pod.name()).incarnation();
+                    placed(),
+                    at -> {
+                        var old = report.on(at.host()).incarnation();
                         jobs.call(
-                                pod,
+                                set.pod(at.host()),
                                 "swap",
                                 incarnation.text(),
                                 old.isNone() ? "unknown" : old.text());
@@ -448,8 +544,14 @@ public final class StatefulSetDriver implements InPlaceDriver {
     /// was emptied while they run is an ordinary member failure.
     private void requireNoneSkipped(Intent.Restore request)
             throws IOException, InterruptedException {
-        for (var member : set.placements()) {
-            if (!request.placements().contains(member)) {
+        // Quorate scales up only after every volume has the restored data.
+        boolean installed =
+                RestoreAnnotation.read(cluster, api.statefulSet())
+                        .filter(RestoreAnnotation::started)
+                        .isPresent();
+        for (var member : placed()) {
+            if (!request.placements().contains(member)
+                    && !(installed && unreachable().contains(member.host()))) {
                 var report = report();
                 if (report.staged().containsKey(member.host())
                         || report.on(member.host()).activity() == Activity.STOPPED) {
@@ -459,10 +561,23 @@ public final class StatefulSetDriver implements InPlaceDriver {
                                     .formatted(member.host()),
                             "etcd is stopped, because members with different data would join each"
                                     + " other. The data from before the restore was not deleted.",
-                            DataReplacement.lost(cluster.record(), false).remedy());
+                            startOver());
                 }
             }
         }
+    }
+
+    /// Returns a command that begins another replacement. A quorum recovery would resume this one.
+    private Remedy startOver() throws IOException {
+        if (cluster.record().inPlace().orElseThrow().request().equals(Request.UNDO)) {
+            return Subcommand.RESTORE_RUN
+                    .on(cluster.name())
+                    .with("--latest", "--in-place")
+                    .comment("restores the newest backup");
+        }
+        return Subcommand.RESTORE_UNDO
+                .on(cluster.name())
+                .comment("returns to the state before the restore");
     }
 
     private void start(Intent.Restore request) throws IOException, InterruptedException {
@@ -473,10 +588,11 @@ public final class StatefulSetDriver implements InPlaceDriver {
             released = true;
         }
         jobs.remove(true);
-        starting.accept(set.clusterId());
+        starting.accept(set.clusterId(placed()));
         // etcd's pod may go to another node, where a volume that is in use cannot be attached.
         var _ = Deadline.after(Duration.ofSeconds(30)).await(POLL_INTERVAL, () -> !jobs.running());
         save(set.pods().size(), false);
+        startup.expect(hosts(cluster.record().restore()));
         startup.replaceFailed();
         startup.await(steps, Deadline.after(timeout));
     }
@@ -496,13 +612,26 @@ public final class StatefulSetDriver implements InPlaceDriver {
             throws IOException, InterruptedException {
         lock.check();
         if (!released) {
-            onAll(set.pods(), pod -> jobs.call(pod, "discard"));
+            onAll(reachable(), pod -> jobs.call(pod, "discard"));
         }
     }
 
     @Override
     public void fetch(DataReport.Copy copy, Path target) throws IOException, InterruptedException {
         jobs.fetch(set.pod(copy.host()), copy.quarantine().orElse("."), target);
+    }
+
+    @Override
+    public Remedy conclude(Intent.Restore request) {
+        return without(request).stream()
+                .map(pod ->
+                        Subcommand.MEMBER_REPLACE
+                                .on(cluster.name())
+                                .with(pod)
+                                .comment(
+                                        "adds the blocked pod; shows what to do if its volume is"
+                                                + " lost"))
+                .collect(Remedy.inOrder());
     }
 
     /// Deletes the Jobs, also after an interrupt.
@@ -530,7 +659,7 @@ public final class StatefulSetDriver implements InPlaceDriver {
         return cluster.state()
                 .locks()
                 .holder(LockManager.Role.OPERATION)
-                .filter(holder -> holder.command().startsWith("restore "))
+                .filter(holder -> holder.command().matches("(restore|dr recover-quorum) .*"))
                 .isPresent();
     }
 }

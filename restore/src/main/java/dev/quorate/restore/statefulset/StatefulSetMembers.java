@@ -235,19 +235,6 @@ record StatefulSetMembers(
                                         "delete pod %s  # the new pod gets an empty PVC"
                                                 .formatted(pod.name())));
             }
-            if (replicas > 0
-                    && volumeClaim
-                            .get()
-                            .at("/spec/accessModes")
-                            .toString()
-                            .contains("ReadWriteOncePod")) {
-                throw api.refusal(
-                        "PVC %s is ReadWriteOncePod, so the data cannot be staged while the pods run"
-                                .formatted(mount.volumeClaim()),
-                        api.kubectl(
-                                "scale statefulset %s --replicas 0  # stops etcd; then run the same command again"
-                                        .formatted(api.spec().name())));
-            }
         }
     }
 
@@ -263,11 +250,20 @@ record StatefulSetMembers(
         return pods.stream().filter(pod -> pod.name().equals(name)).findFirst().orElseThrow();
     }
 
+    /// Returns the members of these pods.
+    List<Peer> peers(List<Placement> placed) {
+        return placed.stream().map(at -> peer(at.host())).toList();
+    }
+
+    Peer peer(String pod) {
+        return peers.get(pods.indexOf(pod(pod)));
+    }
+
     /// Returns the ID that the restored cluster will have (`membership/member.go` and `cluster.go`,
     /// etcd 3.6).
-    long clusterId() {
-        var ids = ByteBuffer.allocate(Long.BYTES * peers.size());
-        peers.stream()
+    long clusterId(List<Placement> placed) {
+        var ids = ByteBuffer.allocate(Long.BYTES * placed.size());
+        peers(placed).stream()
                 .map(peer -> MemberId.ofBootstrap(peer.peerUrl(), clusterToken).value())
                 .sorted(Long::compareUnsigned)
                 .forEach(ids::putLong);

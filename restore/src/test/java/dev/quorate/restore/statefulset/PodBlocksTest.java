@@ -9,6 +9,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import tools.jackson.databind.JsonNode;
 
+import java.time.Instant;
+
 /// Decides from a pod's status whether etcd has stopped for certain.
 class PodBlocksTest {
     @ParameterizedTest
@@ -46,5 +48,31 @@ class PodBlocksTest {
                                         "annotations: {quorate.dev/abandoned: 'true'}"));
 
         assertThat(PodBlocks.activity(pod, "etcd")).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    false | 00:30 | running    | false
+                    true  | 02:00 | running    | false
+                    true  | 00:30 | running    | true
+                    false | 02:00 | terminated | true
+                    """)
+    void nodeIsSilentUntilItsKubeletConfirmsTheStop(
+            boolean silent, String since, String state, boolean abandoned) {
+        JsonNode pod =
+                Manifests.yaml(
+                        """
+                        metadata: {finalizers: [quorate.dev/blocked], deletionTimestamp: '2027-01-02T10:00:00Z', annotations: {%s}}
+                        spec: {nodeName: n}
+                        status: {phase: Failed, containerStatuses: [{name: etcd, state: {%s: {}}}]}
+                        """
+                                .formatted(
+                                        abandoned ? "quorate.dev/abandoned: 'true'" : "", state));
+        Instant now = Instant.parse("2027-01-02T10:%sZ".formatted(since));
+
+        assertThat(PodBlocks.isOnSilentNode(pod, "etcd", now)).isEqualTo(silent);
     }
 }

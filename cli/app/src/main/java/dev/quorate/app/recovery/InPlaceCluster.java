@@ -16,7 +16,9 @@ import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.control.ManagedCluster;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.replace.InPlaceDriver;
@@ -31,6 +33,8 @@ import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.kubeadm.KubeadmNode;
 import dev.quorate.restore.node.Nodes;
+import dev.quorate.restore.statefulset.StatefulSetDriver;
+import dev.quorate.restore.statefulset.StatefulSetPods;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -60,6 +64,19 @@ record InPlaceCluster(
         EtcdVersion version,
         boolean renewing,
         ClusterView view) {
+    /// Returns the pods, if the cluster is a StatefulSet.
+    Optional<StatefulSetPods> statefulSet() {
+        return driver instanceof StatefulSetDriver target
+                ? Optional.of(target.pods())
+                : Optional.empty();
+    }
+
+    InPlaceCluster withRecord(ClusterRecord updated) {
+        return new InPlaceCluster(
+                handle, options, progress, driver, nodes, found, updated, stored, spec, version,
+                renewing, view);
+    }
+
     /// Returns the rebuild of kubeadm nodes, if the driver has nodes.
     Optional<ControlPlaneRebuild> rebuild() {
         return nodes.flatMap(Nodes::rebuild);
@@ -148,7 +165,8 @@ record InPlaceCluster(
     /// Refuses to recover a cluster that may be accepting writes.
     ///
     /// Nodes of an adopted cluster that lost their data can bootstrap an empty cluster. Its quorum
-    /// does not count if the operator names a member that is not part of it.
+    /// does not count if the operator names a member that is not part of it. The same holds for
+    /// pods, whose volumes also show it without that.
     ///
     /// @param from the source that the operator has named
     void requireNoQuorum(ClusterView view, Wanted from) throws IOException, InterruptedException {
@@ -167,12 +185,35 @@ record InPlaceCluster(
                         .map(node -> node.member().name())
                         .filter(name -> !serving.contains(name))
                         .toList();
-        if (!(from instanceof Wanted.Named(var member) && others.contains(member))) {
+        if (statefulSet().isPresent()) {
+            others = statefulSet().get().outsideQuorum(view);
+        }
+        boolean named = from instanceof Wanted.Named(var member) && others.contains(member);
+        if (!named && !lacksWritesOfAnyPod(others)) {
             throw refused(
                     ErrorCode.NOT_APPLICABLE,
                     "cluster \"%s\" has quorum, so there is nothing to recover",
                     insteadOfRecovery(others));
         }
+    }
+
+    /// Returns whether the responding members lack the writes on the volume of one of these pods.
+    private boolean lacksWritesOfAnyPod(List<String> pods)
+            throws IOException, InterruptedException {
+        if (statefulSet().isEmpty() || pods.isEmpty()) {
+            return false;
+        }
+        ClusterView seen = handle.observeWithHosts(Cluster.PROBE_TIMEOUT);
+        for (HostView host : seen.hosts()) {
+            NodeView pod = host.requireNode();
+            // A dry run blocks nothing, and the volume of a running pod is not read.
+            boolean suspected =
+                    pod.unread() && !pod.hasBlock() && seen.hasUnservedMemberAt(host.peerUrl());
+            if (suspected || seen.lacksWritesOf(host)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Refuses a restore or an undo that could neither save the state of members that may be
@@ -194,7 +235,7 @@ record InPlaceCluster(
         }
     }
 
-    /// @param stopped the members on nodes that are not part of the quorum
+    /// @param stopped the members on nodes or pods that are not part of the quorum
     private Remedy insteadOfRecovery(List<String> stopped) {
         Remedy repair =
                 Subcommand.CLUSTER_STATUS

@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -110,7 +111,9 @@ public final class InPlaceDrivers {
                 statefulSet.catchUp(/* resuming= */ readData);
             }
             ClusterView view = chosen.view();
-            if (readData) {
+            // The planner reads the volumes of a StatefulSet, after a recovery has blocked its
+            // pods.
+            if (readData && !(driver instanceof StatefulSetDriver)) {
                 Set<Incarnation> backedUp =
                         chosen.mayHaveForgotten() ? backedUp(cluster, options) : Set.of();
                 if (DataReplacement.catchUp(
@@ -187,12 +190,23 @@ public final class InPlaceDrivers {
                             cluster.clock(),
                             progress,
                             id -> openLineage(cluster, id),
-                            () -> backedUpVersion(cluster, options));
+                            () -> lastVersion(view, cluster, options));
             return new Chosen(driver, Optional.empty(), spec, false, false, view);
         } catch (OperatorException | IOException | InterruptedException failed) {
             api.close();
             throw failed;
         }
+    }
+
+    /// Returns the version that a member reports even without quorum, or else that of the newest
+    /// backup.
+    private Optional<EtcdVersion> lastVersion(ClusterView view, Cluster cluster, Options options)
+            throws IOException {
+        Optional<EtcdVersion> reported =
+                view.answers().stream()
+                        .flatMap(status -> EtcdVersion.reported(status.version()).stream())
+                        .min(Comparator.naturalOrder());
+        return reported.isPresent() ? reported : backedUpVersion(cluster, options);
     }
 
     private Optional<EtcdVersion> backedUpVersion(Cluster cluster, Options options)

@@ -81,7 +81,7 @@ import java.util.stream.Stream;
 ///
 /// One instance serves one command. Closing it deletes the temporary files of its plan.
 public final class InPlacePlanner implements Closeable {
-    private final InPlaceCluster cluster;
+
     private final ClusterRegistry registry;
     private final SourcePlanner sources;
     private final Repositories repositories;
@@ -94,6 +94,7 @@ public final class InPlacePlanner implements Closeable {
     /// the raised revision of this replacement.
     private final long recordedRevision;
 
+    private InPlaceCluster cluster;
     private ClusterView view;
     private V2Keys v2Keys;
 
@@ -268,11 +269,36 @@ public final class InPlacePlanner implements Closeable {
         return cluster.nodes();
     }
 
+    /// Inspects the hosts. The volumes of a StatefulSet are first read here, so they may show a
+    /// replacement that the record lacks.
+    private DataReport report() throws IOException, InterruptedException {
+        InPlaceDriver driver = cluster.driver();
+        DataReport report = driver.report(view);
+        if (cluster.statefulSet().isPresent()
+                && DataReplacement.catchUp(
+                        cluster.handle().state(), report, driver::report, Set.of())) {
+            cluster = cluster.withRecord(cluster.handle().record());
+            return driver.report(view);
+        }
+        return report;
+    }
+
+    /// Returns whether a quorum recovery would read members that may have served clients, instead
+    /// of dealing with an unfinished replacement. Reads no data unless there is one.
+    boolean recoversFromServedMembers(Wanted from) throws IOException, InterruptedException {
+        if (!cluster.restoring()) {
+            return true;
+        }
+        DataReport report = report();
+        return !resumes(recovery(from), report)
+                && DataReplacementPlanner.mayHaveServed(cluster.record(), report);
+    }
+
     /// Plans `restore run --in-place`.
     public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
         Request request =
                 cluster.request(Request.Kind.RESTORE, target.kind() + " " + target.requested());
-        DataReport report = cluster.driver().report(view);
+        DataReport report = report();
         if (resumes(request, report)) {
             return resumption(report);
         }
@@ -327,11 +353,13 @@ public final class InPlacePlanner implements Closeable {
     /// @param from may name a member or [RecoverySource#BACKUP]
     /// @throws OperatorException if the cluster has quorum
     InPlacePlan planRecovery(Wanted from) throws IOException, InterruptedException {
-        return planFromBest(
-                cluster.request(
-                        Request.Kind.RECOVERY,
-                        from instanceof Wanted.Named(var name) ? "from " + name : ""),
-                from);
+        return planFromBest(recovery(from), from);
+    }
+
+    private Request recovery(Wanted from) {
+        return cluster.request(
+                Request.Kind.RECOVERY,
+                from instanceof Wanted.Named(var name) ? "from " + name : "");
     }
 
     /// Compares the sources of an undo or a quorum recovery again, after their members were
@@ -351,7 +379,7 @@ public final class InPlacePlanner implements Closeable {
 
     private InPlacePlan planFromBest(Request request, Wanted from)
             throws IOException, InterruptedException {
-        DataReport report = cluster.driver().report(view);
+        DataReport report = report();
         if (resumes(request, report)) {
             return resumption(report);
         }
@@ -422,7 +450,7 @@ public final class InPlacePlanner implements Closeable {
         Stopwatch comparing = Stopwatch.start(cluster.handle().clock());
         RecoverySourceSelector.Choice choice =
                 new RecoverySourceSelector(cluster, repositories, binaries, state, work)
-                        .choose(report, view, from);
+                        .choose(request, report, view, from);
         RecoverySource.Usable selected = choice.selected().orElseThrow();
         RecoverySource.Point point = selected.point();
         boolean again = DataReplacementPlanner.sourceMayChange(cluster.record(), request);
@@ -454,7 +482,7 @@ public final class InPlacePlanner implements Closeable {
                 record, report, request, cluster.hasSnapshot())) {
             case BEGIN -> false;
             case RESUME -> true;
-            case REFUSE -> throw DataReplacement.lost(record, cluster.driver().recoversQuorum());
+            case REFUSE -> throw DataReplacement.lost(record);
         };
     }
 

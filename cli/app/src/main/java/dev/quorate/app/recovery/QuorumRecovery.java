@@ -1,8 +1,10 @@
 package dev.quorate.app.recovery;
 
+import dev.quorate.OperatorException;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
 import dev.quorate.manager.spec.Capability;
+import dev.quorate.restore.statefulset.StatefulSetPods;
 
 import java.io.IOException;
 import java.util.List;
@@ -17,6 +19,7 @@ import java.util.Optional;
 ///    nothing more.
 /// 3. Refuse if the cluster has quorum or may have it ([InPlaceCluster#requireNoQuorum]), or if a
 ///    member cannot be stopped. The operator can override silent members and unreachable hosts.
+///    Then block the pods of a StatefulSet ([SurvivorBlocker]).
 /// 4. Copy the data of each surviving member to this machine, and rescue a snapshot from each copy
 ///    ([Survivors]). Find the last revision in the backups and the archive
 ///    ([RecoverySourceSelector]).
@@ -33,13 +36,18 @@ import java.util.Optional;
 /// over with step 4.
 public final class QuorumRecovery {
     private final InPlacePlanner planner;
-    private final InPlaceCluster cluster;
+
     private final QuorumStarter starter;
 
     public QuorumRecovery(InPlacePlanner planner, QuorumStarter starter) {
         this.planner = planner;
-        this.cluster = planner.cluster();
+
         this.starter = starter;
+    }
+
+    /// Asks the operator to confirm a consequence, and throws if the operator does not.
+    public interface Consent {
+        void ask(String consequence) throws IOException;
     }
 
     /// The result of [#restartOrPlan].
@@ -55,11 +63,12 @@ public final class QuorumRecovery {
     ///
     /// @param from may name a member or [RecoverySource#BACKUP]
     /// @param dryRun whether to only name the members that would be started
+    /// @param consent asks before pods are blocked
     /// @throws OperatorException if the cluster has quorum, a member cannot be stopped, or no
     ///   source is usable
-    public Attempt restartOrPlan(Wanted from, boolean dryRun)
+    public Attempt restartOrPlan(Wanted from, boolean dryRun, Consent consent)
             throws IOException, InterruptedException {
-        boolean restart = mayRestart(from) && starter.mayHelp(cluster.view());
+        boolean restart = mayRestart(from) && starter.mayHelp(planner.view());
         if (restart && dryRun) {
             announceRestart();
         } else if (restart) {
@@ -68,10 +77,29 @@ public final class QuorumRecovery {
                 return new QuorumRestored(restored.get());
             }
         }
+        Optional<StatefulSetPods> pods = planner.cluster().statefulSet();
+        if (pods.isPresent() && planner.recoversFromServedMembers(from)) {
+            var blocker = new SurvivorBlocker(planner, pods.get(), from);
+            if (dryRun) {
+                blocker.announce();
+            } else {
+                blocker.block(consent);
+            }
+        }
         return new ReplacementNeeded(planner.planRecovery(from));
     }
 
+    /// Adds the pods that stay blocked to the error of a declined or failed recovery.
+    public OperatorException explain(OperatorException failed) throws InterruptedException {
+        Optional<StatefulSetPods> pods = planner.cluster().statefulSet();
+        if (pods.isEmpty()) {
+            return failed;
+        }
+        return SurvivorBlocker.explain(failed, pods.get(), planner.cluster().handle().name());
+    }
+
     private boolean mayRestart(Wanted from) {
+        InPlaceCluster cluster = planner.cluster();
         boolean movesToOtherHosts = cluster.options().specFile().isPresent();
         if (cluster.restoring() || movesToOtherHosts) {
             return false;
@@ -82,9 +110,10 @@ public final class QuorumRecovery {
     }
 
     private void announceRestart() throws IOException, InterruptedException {
-        List<String> intact = starter.intactMembers(cluster.view());
+        List<String> intact = starter.intactMembers(planner.view());
         if (!intact.isEmpty()) {
-            cluster.progress()
+            planner.cluster()
+                    .progress()
                     .note(
                             "Would first start %s. This plan applies only if that does not restore quorum."
                                     .formatted(String.join(", ", intact)));
@@ -93,8 +122,8 @@ public final class QuorumRecovery {
 
     /// Returns a result only if members were started, and the cluster has quorum again.
     private Optional<ChangeResult> startIntactMembers() throws IOException, InterruptedException {
-        InPlacePlanner.Options options = cluster.options();
+        InPlacePlanner.Options options = planner.cluster().options();
         return starter.start(
-                cluster.view(), planner::observeAgain, options.caller(), options.timeouts());
+                planner.view(), planner::observeAgain, options.caller(), options.timeouts());
     }
 }

@@ -43,7 +43,8 @@ public final class QuorumStarter {
     private final Optional<Nodes> nodes;
     private final ProgressListener progress;
 
-    /// @param nodes present for an adopted cluster
+    /// @param nodes present for an adopted cluster, except for a StatefulSet. Kubernetes starts its
+    ///   pods, so there is only an election to wait for.
     public QuorumStarter(
             ChangeService changes,
             MemberService members,
@@ -63,9 +64,8 @@ public final class QuorumStarter {
 
     /// Returns false if no member can be started, and too few are running to win an election.
     boolean mayHelp(ClusterView view) throws IOException, InterruptedException {
-        if (nodes.isPresent()) {
-            return 2 * view.answers().size() > view.voters().size()
-                    || !nodes.get().restartable().isEmpty();
+        if (nodes.isPresent() && !nodes.get().restartable().isEmpty()) {
+            return true;
         }
         return majorityMayRun(view) || view.hosts().stream().anyMatch(QuorumStarter::mayStart);
     }
@@ -81,6 +81,9 @@ public final class QuorumStarter {
     }
 
     private boolean majorityMayRun(ClusterView view) throws IOException {
+        if (view.adopted()) {
+            return 2 * view.answers().size() > view.voters().size();
+        }
         long alive =
                 view.hosts().stream()
                         .filter(host ->

@@ -28,6 +28,7 @@ import dev.quorate.manager.replace.SourceChoice.Wanted;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.state.ClusterRecord.InPlace;
 import dev.quorate.manager.state.ClusterRecord.Previous;
+import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.plan.RestoreTarget;
 
 import java.io.IOException;
@@ -54,13 +55,16 @@ record RecoverySourceSelector(
     ///
     /// @param from the source that the operator has named
     /// @param complete whether the sources together have every acknowledged write
+    /// @param otherClusters describes the lost writes of pods that have formed another cluster
     record Choice(
             List<RecoverySource> sources,
             Optional<RecoverySource.Usable> selected,
             Wanted from,
-            boolean complete) {
+            boolean complete,
+            List<String> otherClusters) {
         /// For a restore, whose source the operator has named.
-        static final Choice NONE = new Choice(List.of(), Optional.empty(), Wanted.BEST, false);
+        static final Choice NONE =
+                new Choice(List.of(), Optional.empty(), Wanted.BEST, false, List.of());
 
         long highestRevision() {
             return sources.stream()
@@ -148,6 +152,7 @@ record RecoverySourceSelector(
                         "Writes that never reached %s are lost, even if clients saw them acknowledged."
                                 .formatted(source.name()));
             }
+            losses.addAll(otherClusters);
             return losses;
         }
     }
@@ -171,7 +176,7 @@ record RecoverySourceSelector(
     /// archive has no changes of users and roles, and may need an identity to decrypt it.
     ///
     /// @param from may name a member or [RecoverySource#BACKUP]
-    Choice choose(DataReport report, ClusterView view, Wanted from)
+    Choice choose(Request request, DataReport report, ClusterView view, Wanted from)
             throws IOException, InterruptedException {
         long bytes = view.answers().stream().mapToLong(Answered::dbSize).max().orElse(0);
         var store = cluster.options().store();
@@ -180,6 +185,9 @@ record RecoverySourceSelector(
                 new Survivors(cluster, repositories, binaries, work, from.equals(Wanted.BEST))) {
             for (var copy : report.copiesOf(state.incarnation())) {
                 survivors.fetch(copy, bytes);
+            }
+            if (cluster.statefulSet().isPresent()) {
+                survivors.separateBootstraps(from);
             }
             var members = survivors.lineage(state.incarnation());
             Stored stored =
@@ -203,7 +211,19 @@ record RecoverySourceSelector(
             if (selected.isEmpty()) {
                 throw noSource(sources, from);
             }
-            return new Choice(sources, selected, from, survivors.haveEveryWrite());
+            RecoverySource best = selected.get().source();
+            // An undo has no --from.
+            if (request.kind() == Request.Kind.RECOVERY
+                    && from.equals(Wanted.BEST)
+                    && survivors.isAmbiguous(best)) {
+                throw ambiguous(sources);
+            }
+            return new Choice(
+                    sources,
+                    selected,
+                    from,
+                    survivors.haveEveryWrite(),
+                    survivors.lossesOfOtherClusters(best));
         }
     }
 
@@ -220,6 +240,39 @@ record RecoverySourceSelector(
                                         "if there is no escrow, run the same command with --trust"
                                                 + " and the new key's fingerprint"))
                         .or(replaced.undo()));
+    }
+
+    private OperatorException ambiguous(List<RecoverySource> sources) {
+        String found =
+                sources.stream()
+                        .filter(source -> source.revision().isPresent())
+                        .map(source ->
+                                "%s has revision %d"
+                                        .formatted(source.name(), source.revision().orElseThrow()))
+                        .collect(Collectors.joining(", "));
+        return ErrorCode.SPLIT_BRAIN
+                .error(
+                        "cannot tell which source has the data to keep, because the pods have the"
+                                + " data of several clusters: "
+                                + found,
+                        namedSources(sources)
+                                .then(
+                                        Remedy.check(
+                                                "then run the command with the right source,"
+                                                        + " without --dry-run")))
+                .as(Failure.REFUSED);
+    }
+
+    /// Returns a dry run for each readable source.
+    private Remedy namedSources(List<RecoverySource> sources) {
+        return sources.stream()
+                .filter(source -> source.revision().isPresent())
+                .map(source ->
+                        Subcommand.DR_RECOVER_QUORUM
+                                .on(cluster.handle().name())
+                                .with("--from", source.name(), "--dry-run")
+                                .comment("shows what is lost"))
+                .collect(Remedy.inOrder());
     }
 
     private OperatorException noSource(List<RecoverySource> sources, Wanted from) {
@@ -248,15 +301,7 @@ record RecoverySourceSelector(
 
     private Remedy lastResorts(List<RecoverySource> sources) {
         String name = cluster.handle().name();
-        Remedy damagedSources =
-                sources.stream()
-                        .filter(source -> source.revision().isPresent())
-                        .map(source ->
-                                Subcommand.DR_RECOVER_QUORUM
-                                        .on(name)
-                                        .with("--from", source.name(), "--dry-run")
-                                        .comment("shows what is lost"))
-                        .collect(Remedy.inOrder());
+
         Remedy checkStore =
                 Subcommand.BACKUP_STATUS.on(name).comment("checks the store, and shows older data");
         Remedy olderData =
@@ -269,7 +314,7 @@ record RecoverySourceSelector(
                         .on(name)
                         .with("--from-file", "FILE", "--in-place")
                         .comment("if you have a snapshot file");
-        return damagedSources.then(checkStore).then(olderData).then(snapshotFile);
+        return namedSources(sources).then(checkStore).then(olderData).then(snapshotFile);
     }
 
     /// Marks a member that the daemon has found to differ. Its data can still be structurally

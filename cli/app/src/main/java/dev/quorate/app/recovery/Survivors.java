@@ -17,6 +17,7 @@ import dev.quorate.backup.format.TransferListener;
 import dev.quorate.io.DurableFiles;
 import dev.quorate.manager.replace.DataReport.Copy;
 import dev.quorate.manager.replace.DataReport.Data;
+import dev.quorate.manager.replace.SourceChoice.Wanted;
 import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -26,8 +27,10 @@ import dev.quorate.restore.rescue.BackupComparison;
 import dev.quorate.restore.rescue.Rescue;
 import dev.quorate.restore.rescue.RescueResult;
 import dev.quorate.restore.rescue.Verdict;
+import dev.quorate.restore.rescue.read.Bootstrap;
 import dev.quorate.restore.rescue.read.Damage;
 import dev.quorate.restore.rescue.read.StoppedMember;
+import dev.quorate.restore.statefulset.StatefulSetDriver;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -36,6 +39,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -74,6 +78,11 @@ final class Survivors implements Closeable {
     private final Map<StoppedMember, Copy> copies = new LinkedHashMap<>();
     private final List<RecoverySource> unusable = new ArrayList<>();
     private final boolean automatic;
+
+    /// The copies of a StatefulSet by their bootstrap, with the one to recover first. Empty for
+    /// other clusters.
+    private List<Bootstrap> bootstraps = List.of();
+
     private boolean majority;
     private boolean latestLogApplied;
     private long backedUp;
@@ -147,9 +156,108 @@ final class Survivors implements Closeable {
                 });
     }
 
+    /// Separates the copies of pods that have bootstrapped again from those of the original
+    /// cluster. Must follow the last [#fetch].
+    void separateBootstraps(Wanted from) throws IOException {
+        var found = new ArrayList<>(Bootstrap.group(copies.keySet()));
+        if (from instanceof Wanted.Named(var name)) {
+            found.sort(Comparator.comparing(each -> !names(each).contains(name)));
+        }
+        bootstraps = found;
+    }
+
+    private List<String> names(Bootstrap bootstrap) {
+        return bootstrap.members().stream().map(each -> copy(each).member()).sorted().toList();
+    }
+
+    /// Returns the copies with the most recent log first, but those of other bootstraps last.
+    private List<StoppedMember> ranked() {
+        if (bootstraps.isEmpty()) {
+            return StoppedMember.mostRecentFirst(copies.keySet());
+        }
+        return bootstraps.stream().flatMap(each -> each.members().stream()).toList();
+    }
+
+    /// Returns the copies that are from the same cluster as the first of [#ranked].
+    private List<StoppedMember> related(List<StoppedMember> ranked) throws IOException {
+        if (!bootstraps.isEmpty()) {
+            return bootstraps.getFirst().members();
+        }
+        var related = new ArrayList<StoppedMember>();
+        for (var directory : ranked) {
+            if (related.isEmpty() || !directory.foreignTo(ranked.getFirst())) {
+                related.add(directory);
+            }
+        }
+        return related;
+    }
+
+    /// Returns whether the logs may be those of a cluster that has started empty, or compete with
+    /// such logs.
+    private boolean mayMixBootstraps() {
+        if (bootstraps.isEmpty()) {
+            return false;
+        }
+        int pods = ((StatefulSetDriver) cluster.driver()).pods().names().size();
+        return bootstraps.size() > 1 || bootstraps.getFirst().mayBeRepeated(pods);
+    }
+
+    /// Returns whether only the operator can tell if a source has the data to keep. The backups may
+    /// have followed a cluster that has started empty, because it has the same ID.
+    boolean isAmbiguous(RecoverySource best) {
+        List<Bootstrap> written = bootstraps.stream().filter(Bootstrap::mayHaveWrites).toList();
+        if (best.name().equals(RecoverySource.BACKUP)
+                && written.stream().anyMatch(Bootstrap::startedEmpty)) {
+            return true;
+        }
+        return bootstraps.stream()
+                        .filter(each ->
+                                !each.startedEmpty() && each.members().getFirst().log().size() > 0)
+                        .count()
+                > 1;
+    }
+
+    /// Describes the writes of the clusters that a source is not from.
+    List<String> lossesOfOtherClusters(RecoverySource selected) {
+        var losses = new ArrayList<String>();
+        for (Bootstrap other : bootstraps) {
+            boolean recovered =
+                    other.equals(bootstraps.getFirst())
+                            && !(other.startedEmpty()
+                                    && selected.name().equals(RecoverySource.BACKUP));
+            // Several members may have quorum, and accept their first write at any time.
+            if (!recovered
+                    && (other.mayHaveWrites()
+                            || (other.startedEmpty() && other.members().size() > 1))) {
+                losses.add(
+                        "All writes to the %s on %s are lost, even if clients saw them acknowledged. It has accepted %s so far, and its data is quarantined."
+                                .formatted(
+                                        other.startedEmpty()
+                                                ? "cluster that has started empty"
+                                                : "separate cluster",
+                                        String.join(", ", names(other)),
+                                        other.mayHaveWrites() ? "some" : "none"));
+            }
+        }
+        return losses;
+    }
+
+    /// Keeps the data of a cluster that has started empty from being selected automatically.
+    private RecoverySource checked(RecoverySource source, StoppedMember directory)
+            throws IOException {
+        boolean startedEmpty =
+                bootstraps.stream()
+                        .anyMatch(
+                                each -> each.startedEmpty() && each.members().contains(directory));
+        if (startedEmpty && source.revision().isPresent()) {
+            return source.withProblem("has started empty; used only with recover-quorum --from");
+        }
+        return RecoverySourceSelector.checked(cluster, source, idOf(directory));
+    }
+
     /// Returns the lineage of the members' data, if any log shows the cluster ID.
     Optional<LineageId> lineage(Incarnation incarnation) {
-        return StoppedMember.mostRecentFirst(copies.keySet()).stream()
+        return ranked().stream()
                 .flatMap(directory -> lineage(directory, incarnation).stream())
                 .findFirst();
     }
@@ -166,16 +274,12 @@ final class Survivors implements Closeable {
     List<RecoverySource> read(Incarnation incarnation, LineageId usual, long lastBackedUp)
             throws IOException, InterruptedException {
         backedUp = lastBackedUp;
-        var ranked = StoppedMember.mostRecentFirst(copies.keySet());
-        var related = new ArrayList<StoppedMember>();
-        for (var directory : ranked) {
-            if (related.isEmpty() || !directory.foreignTo(ranked.getFirst())) {
-                related.add(directory);
-            }
-        }
+        List<StoppedMember> ranked = ranked();
+        List<StoppedMember> related = related(ranked);
         // The logs of an adopted cluster can be from one that has started empty.
         majority =
                 (automatic || cluster.handle().can(Capability.GUARD_HISTORY))
+                        && !mayMixBootstraps()
                         && hasMajority(related);
         var sources = new ArrayList<RecoverySource>();
         for (var directory : ranked) {
@@ -186,10 +290,9 @@ final class Survivors implements Closeable {
                             ? directory.log().lastAgreedWith(ranked.getFirst().log())
                             : Long.MAX_VALUE;
             sources.add(
-                    RecoverySourceSelector.checked(
-                            cluster,
+                    checked(
                             rescue(copy.member(), copy.host(), List.of(directory), last, lineage),
-                            idOf(directory)));
+                            directory));
         }
         latestLogApplied = !related.isEmpty() && isExact(sources.getFirst());
         if (!related.isEmpty() && !latestLogApplied) {
@@ -207,7 +310,7 @@ final class Survivors implements Closeable {
                 var combined =
                         rescue(RecoverySource.COMBINED, location, all, Long.MAX_VALUE, lineage);
                 for (var directory : related) {
-                    combined = RecoverySourceSelector.checked(cluster, combined, idOf(directory));
+                    combined = checked(combined, directory);
                 }
                 sources.add(combined);
                 latestLogApplied = isExact(combined);

@@ -207,6 +207,31 @@ public final class RaftLog {
                                 .isPresent());
     }
 
+    /// Returns whether two logs have committed a common request, and agree wherever both have
+    /// committed an entry. Every request has an ID with the time in it (`pkg/idutil`), so no other
+    /// bootstrap repeats it. Term 1 is the same in every bootstrap.
+    boolean sharesHistoryWith(RaftLog other) {
+        boolean shared = false;
+        int committed = countUpTo(Math.min(commit, other.commit));
+        for (int at = 0; at < committed; at++) {
+            Entry own = get(at);
+            Optional<Entry> theirs = other.find(own.index());
+            if (theirs.isEmpty()) {
+                continue;
+            }
+            if (theirs.get().term() != own.term()) {
+                return false;
+            }
+            if (own.term() > 1) {
+                if (!theirs.get().data().sameAs(own.data())) {
+                    return false;
+                }
+                shared |= own.data().length() > 0;
+            }
+        }
+        return shared;
+    }
+
     public int size() {
         return indexes.size();
     }

@@ -28,14 +28,19 @@ public final class TestMember {
     private int checksum;
     private long revision = 1;
 
-    /// Earlier entries are purged, so the log alone cannot rebuild the database.
-    private long index = 100;
+    private long index;
 
     public TestMember(Path directory) throws IOException {
         this(directory, 1);
     }
 
+    /// Earlier entries are purged, so the log alone cannot rebuild the database.
     public TestMember(Path directory, long clusterId) throws IOException {
+        this(directory, clusterId, 100);
+    }
+
+    public TestMember(Path directory, long clusterId, long firstIndex) throws IOException {
+        this.index = firstIndex;
         this.directory = directory;
         Files.createDirectories(directory.resolve("member/snap"));
         Files.createDirectories(directory.resolve("member/wal"));
@@ -105,6 +110,12 @@ public final class TestMember {
     /// Logs a Raft snapshot at the last entry, without writing its `.snap` file.
     public void logSnapshot() throws IOException {
         append(WalFile.SNAPSHOT, new Message.Writer().number(1, index).number(2, TERM));
+    }
+
+    /// Logs the empty entry with which a log begins.
+    public void logElection() throws IOException {
+        index++;
+        append(WalFile.ENTRY, new Message.Writer().number(2, TERM).number(3, index));
     }
 
     /// Leaves a gap in the log.
