@@ -20,6 +20,7 @@
 #     --wal-volume      keep the log in /var/lib/wal/log, on a second claim
 #     --newest          run the etcd in the directory NEWEST_ETCD_BIN, instead of the version that the node has
 #     --bitnami         imitate Bitnami's chart, as under Milvus and APISIX; see imitate_bitnami. IMAGE names a Quorate image.
+#     --bitnami-scripts like --bitnami, but with a start script, a stop hook and probes that change members; see bitnami.sh
 #
 # Variables are those of hosts.sh and kubeadm.sh. Needs micromamba.
 set -euo pipefail
@@ -225,6 +226,21 @@ imitate_bitnami() {
             else . end | "---", tojson'
 }
 
+# Like imitate_bitnami, but the pods run bitnami.sh. Their liveness probe stops a learner after about 90 seconds.
+imitate_bitnami_scripts() {
+    imitate_bitnami "$1" | grep -v '^---' | jq -r --rawfile script "$HERE/bitnami.sh" '
+        def run(verb): {command: ["sh", "/scripts/bitnami.sh", verb]};
+        if .kind == "StatefulSet" then
+            {apiVersion: "v1", kind: "ConfigMap", metadata: {name: "scripts", namespace: .metadata.namespace}, data: {"bitnami.sh": $script}},
+            (.spec.template.spec |= (.volumes += [{name: "scripts", configMap: {name: "scripts"}}] | .containers[0] |= . + run("start") + {
+                volumeMounts: (.volumeMounts + [{name: "scripts", mountPath: "/scripts"}]),
+                env: (.env + [{name: "ETCDCTL_USER", valueFrom: {secretKeyRef: {name: "etcd-root", key: "login", optional: true}}}]),
+                lifecycle: {preStop: {exec: run("stop")}},
+                readinessProbe: {exec: run("probe"), periodSeconds: 10, timeoutSeconds: 10},
+                livenessProbe: {exec: run("probe"), initialDelaySeconds: 30, periodSeconds: 20, timeoutSeconds: 10, failureThreshold: 4}}))
+        else . end | "---", tojson'
+}
+
 # As in etcd's own example, there is no start script, and the cluster's state is always "new".
 etcd() {
     local ns=$1 domain=etcd.$1.svc.cluster.local scheme=http data=/var/lib/etcd/data option i etcd_image
@@ -240,6 +256,7 @@ etcd() {
                 ;;
             --password) password=correct-horse-7391 ;;
             --bitnami) domain=etcd-headless.$ns.svc.cluster.local rewrite=(imitate_bitnami "$ns") ;;
+            --bitnami-scripts) domain=etcd-headless.$ns.svc.cluster.local rewrite=(imitate_bitnami_scripts "$ns") ;;
             --volume-root) data=/var/lib/etcd ;;
             --wal-dir) flags+=', --wal-dir=/var/lib/etcd/wal' ;;
             --wal-volume)
@@ -255,6 +272,7 @@ etcd() {
             *) echo "pods.sh: unknown option $option" >&2; exit 2 ;;
         esac
     done
+    [ -z "$password" ] || kubectl -n "$ns" create secret generic etcd-root "--from-literal=password=$password" "--from-literal=login=root:$password"
     volume "$ns" "${claims[@]/%/-etcd-0}" "${claims[@]/%/-etcd-1}" "${claims[@]/%/-etcd-2}"
     {
         cat <<E
@@ -300,7 +318,6 @@ E
     } | "${rewrite[@]}" | apply
     kubectl -n "$ns" rollout status --timeout=5m statefulset/etcd
     if [ -n "$password" ]; then
-        kubectl -n "$ns" create secret generic etcd-root "--from-literal=password=$password"
         etcdctl+=("--endpoints=$scheme://127.0.0.1:2379" --command-timeout=30s)
         kubectl -n "$ns" exec etcd-0 -- "${etcdctl[@]}" user add "root:$password"
         kubectl -n "$ns" exec etcd-0 -- "${etcdctl[@]}" auth enable

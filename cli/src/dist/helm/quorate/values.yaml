@@ -20,7 +20,7 @@ cluster:
   #     statefulSet: {name: my-release-etcd}          # the chart finds its endpoint
   #     endpoints: ["http://etcd.example.com:2379"]   # required for any other etcd in endpoints mode
   #   backup:
-  #     store: s3://etcd-backups                      # required
+  #     store: s3://etcd-backups                      # required, unless rbac.restoreStatefulSet is set
   #     encryption: {recipients: [age1...]}           # required in controlPlane mode
   spec: {}
 
@@ -57,7 +57,8 @@ controlPlane:
   certificatesDir: /etc/kubernetes/pki/etcd
 
 rbac:
-  # Allows "restore run --in-place" in the pod. These rights amount to control of the StatefulSet's namespace.
+  # Allows "member replace", "dr recover-quorum" and "restore run --in-place" in the pod. These rights amount to control of
+  # the StatefulSet's namespace. With this and no cluster.spec.backup, the pod only repairs, and takes no backups.
   restoreStatefulSet: false
   # Allows "kube restore" in the pod. These rights amount to control of the Kubernetes cluster.
   restoreObjects: false

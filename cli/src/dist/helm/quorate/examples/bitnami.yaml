@@ -7,7 +7,7 @@ cluster:
       store: s3://etcd-backups
 # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 store: {existingSecret: store}
-# Allows a restore in place. These rights amount to control of the namespace, and backups do not need them.
+# Allows repairs and a restore in place. These rights amount to control of the namespace, and backups do not need them.
 rbac: {restoreStatefulSet: true}
 # That chart generates a root password by default.
 etcd: {passwordSecret: my-release-etcd, passwordKey: etcd-root-password}

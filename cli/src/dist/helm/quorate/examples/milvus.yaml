@@ -8,5 +8,5 @@ cluster:
       store: s3://etcd-backups
 # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 store: {existingSecret: store}
-# Allows a restore in place. These rights amount to control of the namespace, and backups do not need them.
+# Allows repairs and a restore in place. These rights amount to control of the namespace, and backups do not need them.
 rbac: {restoreStatefulSet: true}

@@ -56,6 +56,16 @@ pods that are not ready. A tool that only renders the chart cannot look it up, a
 {{- printf "%s://%s.%s.svc%s" $scheme $service $wanted.namespace (regexFind `:\d+$` $listen | default ":2379") }}
 {{- end }}
 
+{{/* The backup store. It is empty in a release that only repairs a StatefulSet. */}}
+{{- define "quorate.store" -}}
+{{- dig "backup" "store" "" .Values.cluster.spec }}
+{{- end }}
+
+{{/* Where a release without a store keeps the snapshots that an operation takes for itself. */}}
+{{- define "quorate.scratchStore" -}}
+file:///var/lib/quorate/store
+{{- end }}
+
 {{/* The user's spec, completed with the mode's defaults and the paths of the mounted credentials. */}}
 {{- define "quorate.spec" -}}
 {{- $spec := deepCopy .Values.cluster.spec }}
@@ -84,6 +94,10 @@ pods that are not ready. A tool that only renders the chart cannot look it up, a
   {{- end }}
 {{- end }}
 {{- $_ := set $spec "external" $external }}
+{{- if not (include "quorate.store" .) }}
+  {{- $off := dict "enabled" false }}
+  {{- $_ := set $spec "backup" (dict "store" (include "quorate.scratchStore" .) "snapshots" $off "archive" $off "verification" $off) }}
+{{- end }}
 {{- $metadata := dict "name" (include "quorate.cluster" .) }}
 {{- dict "apiVersion" "quorate.dev/v1" "kind" "EtcdCluster" "metadata" $metadata "spec" $spec | toYaml }}
 {{- end }}

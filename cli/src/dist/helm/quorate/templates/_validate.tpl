@@ -9,9 +9,18 @@
   {{- $problems = append $problems "cluster.name: required, because the release's name is not a valid cluster name" }}
 {{- end }}
 
-{{- $store := dig "backup" "store" "" $spec }}
+{{- $store := include "quorate.store" . }}
 {{- if not $store }}
-  {{- $problems = append $problems "cluster.spec.backup.store: required, for example s3://etcd-backups" }}
+  {{- /* An upgrade without --reuse-values must not end the backups. */}}
+  {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (include "quorate.name" .) | dig "data" "cluster.yaml" "" | fromYaml }}
+  {{- $before := dig "spec" "backup" "store" "" $installed }}
+  {{- if and $before (ne $before (include "quorate.scratchStore" .)) }}
+    {{- $problems = append $problems (printf "cluster.spec.backup.store: required, because this release backs up to %s; add --reuse-values" $before) }}
+  {{- else if or $spec.backup $spec.drills $spec.objectives .Values.store.existingSecret .Values.identity.existingSecret }}
+    {{- $problems = append $problems "cluster.spec.backup.store: required, because other values configure backups" }}
+  {{- else if not .Values.rbac.restoreStatefulSet }}
+    {{- $problems = append $problems "cluster.spec.backup.store: required, for example s3://etcd-backups; to repair a StatefulSet without backups, set rbac.restoreStatefulSet=true instead" }}
+  {{- end }}
 {{- end }}
 {{- range $value, $url := dict "store" $store "secondary.store" (dig "backup" "secondary" "store" "" $spec) }}
   {{- $durable := not (hasPrefix "file://" $url) }}

@@ -20,6 +20,11 @@ metadata:
 rules:
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ quote $statefulSet.name }}], verbs: [get, patch]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, delete]}
+  # A finalizer keeps a pod stopped during its repair. The number of replicas can change, and is at most 7.
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: [{{ range $ordinal := until 7 }}{{ if $ordinal }}, {{ end }}"{{ $statefulSet.name }}-{{ $ordinal }}"{{ end }}]
+    verbs: [patch]
   - {apiGroups: [""], resources: [pods/exec], verbs: [get, create]}
   - {apiGroups: [""], resources: [pods/log], verbs: [get]}
   - {apiGroups: [""], resources: [persistentvolumeclaims, configmaps], verbs: [get]}

@@ -1,3 +1,4 @@
+{{- if include "quorate.store" . -}}
 # The daemon is ready even while etcd or the store is unreachable. This pod takes a backup with the same spec and Secrets.
 apiVersion: v1
 kind: Pod
@@ -35,3 +36,4 @@ spec:
           {{- end }}
       env: {{ toJson .Values.extraEnv }}
       {{- include "quorate.container" . | nindent 6 }}
+{{- end }}

@@ -57,6 +57,12 @@ class HelmChartTest {
                 """
                         .formatted(RECIPIENT));
         Files.writeString(
+                directory.resolve("repair"),
+                """
+                cluster: {spec: {external: {statefulSet: {name: etcd}}}}
+                rbac: {restoreStatefulSet: true}
+                """);
+        Files.writeString(
                 directory.resolve("everything"),
                 """
                 cluster:
@@ -83,7 +89,7 @@ class HelmChartTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"endpoints", "controlPlane", "endpoints -f everything"})
+    @ValueSource(strings = {"endpoints", "controlPlane", "repair", "endpoints -f everything"})
     void passesLint(String values) {
         assertThat(workstation.succeed("helm lint --strict $CHART -f %s 2>&1".formatted(values)))
                 .contains("0 chart(s) failed")
@@ -146,6 +152,41 @@ class HelmChartTest {
         assertThat(withArchive.strip()).endsWith("\nexec quorate backup now -c prod");
         assertThat(without.strip())
                 .endsWith("backup now -c prod --store file:///var/lib/quorate/test");
+    }
+
+    @Test
+    void releaseWithoutAStoreTakesNoBackupsAndSaysSo() {
+        List<JsonNode> objects = render("-f repair");
+        String notes =
+                workstation
+                        .succeed("helm install prod $CHART --dry-run=client -f repair")
+                        .replaceFirst("(?s).*NOTES:", "");
+
+        assertThat(spec(objects).backup().snapshots()).isEmpty();
+        assertThat(spec(objects).backup().archive()).isEmpty();
+        assertThat(objects)
+                .as("the pod of helm test, which would report a backup")
+                .noneMatch(object -> object.path("kind").asString().equals("Pod"));
+        assertThat(notes)
+                .contains("NO BACKUPS", "cluster status", "member replace POD", "dr recover-quorum")
+                .doesNotContain("helm test", "restore run");
+    }
+
+    @Test
+    void mayPatchOnlyTheStatefulSetAndItsPods() {
+        List<JsonNode> patching =
+                only(render("-f repair"), "Role")
+                        .path("rules")
+                        .valueStream()
+                        .filter(rule -> rule.path("verbs").toString().contains("patch"))
+                        .toList();
+
+        assertThat(patching)
+                .extracting(rule -> rule.path("resources") + " " + rule.path("resourceNames"))
+                .map(text -> text.replace("\"", ""))
+                .containsExactly(
+                        "[statefulsets] [etcd]",
+                        "[pods] [etcd-0,etcd-1,etcd-2,etcd-3,etcd-4,etcd-5,etcd-6]");
     }
 
     @Test
@@ -312,6 +353,10 @@ class HelmChartTest {
                     endpoints    | cluster.spec.backup.store=file:///var/lib/quorate/b | cluster.spec.backup.store: file:///var/lib/quorate/b would be deleted
                     endpoints    | cluster.spec.external.endpoints={http://e:1},etcd.tlsSecret=c | cluster.spec.external.endpoints: with TLS
                     endpoints    | rbac.restoreStatefulSet=true                    | cluster.spec.external.statefulSet.name: required
+                    repair       | cluster.spec.replacement.automatic=true         | 'replacement'
+                    repair       | rbac.restoreStatefulSet=false                   | without backups, set rbac.restoreStatefulSet=true
+                    repair       | store.existingSecret=store                      | cluster.spec.backup.store: required, because
+                    repair       | cluster.spec.backup.retention.keep=3            | cluster.spec.backup.store: required, because
                     endpoints    | mode=controlPlane                               | cluster.spec.backup.encryption.recipients: required
                     controlPlane | cluster.spec.backup.encryption.enabled=false    | cluster.spec.backup.encryption.recipients: required
                     controlPlane | cluster.spec.drills.cron=0 2 * * 0              | identity.existingSecret: required

@@ -182,6 +182,15 @@ class HelmInstallIT {
                                 .expect(1)
                                 .err())
                 .contains("has no StatefulSet \"other\" (found: etcd)");
+        assertThat(
+                        shell.run(
+                                        "helm upgrade prod $CHART --set"
+                                            + " rbac.restoreStatefulSet=true,cluster.spec.external.statefulSet.name=etcd"
+                                            + " -n "
+                                                + namespace)
+                                .expect(1)
+                                .err())
+                .contains("this release backs up to s3://", "--reuse-values");
 
         // OpenShift assigns such IDs.
         release.with(

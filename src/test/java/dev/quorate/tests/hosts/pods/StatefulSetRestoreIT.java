@@ -300,7 +300,7 @@ class StatefulSetRestoreIT {
                 Pattern.compile("(?ms)^```sh\n(.*?)^```")
                         .matcher(
                                 runbook.substring(
-                                        runbook.indexOf("## A member is down"),
+                                        runbook.indexOf("### Replace a member without Quorate"),
                                         runbook.indexOf("## Data was deleted")))
                         .results()
                         .map(block -> block.group(1))

@@ -246,6 +246,26 @@ class SecondAdoptionIT {
         run("cluster create -f " + file).expectRefusal(6, "quorate cluster apply", "-f " + file);
     }
 
+    @Test
+    void neverTurnsOnAutomaticRepairForAStatefulSet() throws Exception {
+        createProtected();
+        String before = spec(quorate.stateRoot());
+        Path file = directory.resolve("prod.yaml");
+        Files.writeString(file, Files.readString(file) + "  replacement: {automatic: true}\n");
+        Path key = directory.resolve("key.pem");
+        run("certs signing-key --out " + key).expect(0);
+
+        run("cluster adopt prod --repair --yes")
+                .expectRefusal(6, "automatic repair", "StatefulSet");
+        run("cluster apply -c prod --yes -f " + file)
+                .expectRefusal(6, "automatic repair", "StatefulSet");
+        new InProcessCli(directory.resolve("pod"))
+                .run("cluster", "adopt", "-f", file.toString(), "--signing-key", key.toString())
+                .expectRefusal(6, "automatic repair", "StatefulSet");
+
+        assertThat(spec(quorate.stateRoot())).isEqualTo(before);
+    }
+
     /// Adopts the cluster with settings that no option of `cluster adopt` has.
     ///
     /// @return the fingerprint of the signing key

@@ -28,6 +28,7 @@ public final class EtcdStatefulSet {
     /// The options of `pods.sh etcd`, which describes them.
     public enum Option {
         BITNAMI,
+        BITNAMI_SCRIPTS,
         NEWEST,
         PASSWORD,
         TLS,

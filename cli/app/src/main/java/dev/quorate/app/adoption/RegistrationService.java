@@ -95,6 +95,7 @@ public final class RegistrationService {
         var byName = new LinkedHashMap<String, SpecFile>();
         for (Path file : files) {
             AdoptedSpec spec = requireEndpointsAndStore(loader.readAny(file, progress), file);
+            RepairOptIn.requirePossible(spec);
             var read = new SpecFile(spec, SpecDiff.writtenFields(Files.readString(file)));
             if (byName.put(spec.name(), read) != null) {
                 throw ErrorCode.USAGE.error(

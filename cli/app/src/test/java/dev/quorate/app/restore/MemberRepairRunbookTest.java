@@ -33,7 +33,7 @@ class MemberRepairRunbookTest {
         var stop =
                 switch (installation) {
                     case KUBEADM -> "mv /etc/kubernetes/manifests/etcd.yaml";
-                    case STATEFULSET -> "InvalidImageName";
+                    case STATEFULSET -> "delete pod \"$POD\" --wait=false";
                     case K3S -> "systemctl disable --now k3s";
                     case RKE2 -> "systemctl disable --now rke2-server\nrke2-killall.sh";
                     case KUBESPRAY, DEBIAN, SYSTEMD -> "systemctl disable --now etcd";

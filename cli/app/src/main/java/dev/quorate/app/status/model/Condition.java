@@ -141,6 +141,7 @@ public record Condition(
         DAEMON_NOT_RUNNING("DaemonNotRunning", Type.AUTOMATION, Severity.WARNING),
         ESCROW_MISSING("EscrowMissing", Type.PROTECTION, Severity.WARNING),
         V2_KEYS("V2Keys", Type.PROTECTION, Severity.WARNING),
+        BACKUPS_DISABLED("BackupsDisabled", Type.PROTECTION, Severity.WARNING),
         RESTORE_ONLY("RestoreOnly", Type.AUTOMATION, Severity.INFO),
         REPAIR_PAUSED("RepairPaused", Type.AUTOMATION, Severity.INFO),
         MEMBER_IN_MAINTENANCE("MemberInMaintenance", Type.AUTOMATION, Severity.INFO),

@@ -13,8 +13,12 @@ import dev.quorate.backup.schedule.JobType;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.manager.control.V2Keys;
 import dev.quorate.manager.etcd.AccessDenied;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
+import dev.quorate.manager.spec.ClusterSpec.BackupSettings;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.cron.CronSchedule;
+import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.State;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -39,7 +43,8 @@ final class ProtectionRules {
                     Rule.single(ProtectionRules::rpoMissed),
                     Rule.single(ProtectionRules::rtoMissed),
                     Rule.single(ProtectionRules::drillFailed),
-                    Rule.single(ProtectionRules::v2Keys));
+                    Rule.single(ProtectionRules::v2Keys),
+                    Rule.single(ProtectionRules::backupsDisabled));
 
     private static final Duration FIRST_BACKUP_WAIT = Duration.ofHours(1);
 
@@ -266,6 +271,29 @@ final class ProtectionRules {
                                         Remedy.check(
                                                 "move the v2 keys to the v3 API and delete them, or"
                                                         + " back them up separately")));
+    }
+
+    /// Reports a Helm release that was installed without a store, only to repair a StatefulSet. A
+    /// recovery still takes a backup there, which is lost with the pod.
+    static Optional<Condition> backupsDisabled(ClusterFacts facts) {
+        boolean statefulSet =
+                switch (facts.spec()) {
+                    case AdoptedSpec adopted -> adopted.access().statefulSet().isPresent();
+                    case ManagedSpec _ -> false;
+                };
+        BackupSettings backup = facts.spec().backup();
+        boolean automatic = backup.snapshots().isPresent() || backup.archive().isPresent();
+        if (!statefulSet
+                || automatic
+                || backup.store().filter(StoreAddress::isRemote).isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Condition.of(
+                                Reason.BACKUPS_DISABLED,
+                                "the cluster is not backed up: there is no remote store, schedule"
+                                        + " or archive")
+                        .withRemedy(Remedy.check("set up backups; see docs/start/helm.md")));
     }
 
     /// Returns the remedy that takes a backup, and removes the reason why the schedule takes none.
