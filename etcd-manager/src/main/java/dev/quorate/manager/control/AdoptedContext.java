@@ -29,12 +29,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Observes an adopted cluster through etcd's API, remembers its members, and runs operations on
 /// its nodes. The nodes are inspected only for the planner.
 public final class AdoptedContext extends ClusterContext {
     private final AdoptedCluster cluster;
     private final ManagerFence fence;
+
+    /// Most StatefulSets with one voter have one replica, so other pods are looked for only once.
+    private final AtomicBoolean siblingsProbed = new AtomicBoolean();
 
     /// The connection settings with which the cluster was opened, or to which it was narrowed.
     private volatile ExternalSpec access;
@@ -83,6 +87,13 @@ public final class AdoptedContext extends ClusterContext {
                         new Probes(etcd(), retry), access.endpoints(), clock(), fanOut());
         KnownMembers known = knownMembers();
         ClusterView view = observer.observe(known, deadline);
+        if (access.statefulSet().isPresent()
+                && view.voters().size() == 1
+                && !siblingsProbed.getAndSet(true)) {
+            view =
+                    observer.observeWithSiblings(
+                            known, view, access.statefulSet().get().name(), deadline);
+        }
         KnownMembers updated = observer.update(known, view);
         if (!updated.equals(known) && cluster.state().writable()) {
             cluster.state().write(updated);

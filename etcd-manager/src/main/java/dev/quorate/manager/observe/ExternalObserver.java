@@ -22,6 +22,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -130,6 +131,29 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                                         .toList(),
                                 deadline);
         return new ClusterView(clock.instant(), membership, List.of(), members, endpoints);
+    }
+
+    /// Returns the cluster of a StatefulSet's other pods if it is larger than the observed one. A
+    /// Service leads to any pod, even to one that has formed a cluster of its own.
+    ///
+    /// @param alone a view with one voter
+    public ClusterView observeWithSiblings(
+            KnownMembers known, ClusterView alone, String statefulSet, Duration deadline)
+            throws InterruptedException {
+        var pod = Pattern.compile("(?<=//%s-)\\d+(?=[.:])".formatted(Pattern.quote(statefulSet)));
+        var wider = new ArrayList<>(seeds);
+        for (URI url : advertised(alone.voters().getFirst().member()).toList()) {
+            Matcher ordinal = pod.matcher(url.toString());
+            if (ordinal.find()) {
+                Stream.of("0", "1", "2")
+                        .map(ordinal::replaceFirst)
+                        .map(URI::create)
+                        .forEach(wider::add);
+            }
+        }
+        var once = new Probes(etcd.etcd(), Duration.ZERO);
+        ClusterView all = new ExternalObserver(once, wider, clock, fanOut).observe(known, deadline);
+        return all.voters().size() > 1 ? all : alone;
     }
 
     private static Stream<URI> unprobed(Stream<URI> urls, List<EndpointView> endpoints) {

@@ -17,6 +17,7 @@ import dev.quorate.manager.plan.model.Decision;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.util.List;
@@ -348,7 +349,7 @@ record NodeChecks(PlanContext context) {
         return Optional.empty();
     }
 
-    /// Like [#ahead]. Nobody can move files on the volume of a blocked pod, so this has an
+    /// Like [#ahead]. The operator cannot move files on the volume of a blocked pod, so this has an
     /// override.
     private Optional<Refuse> podAhead(HostView host) {
         if (context.operation().intent().waives(SafetyCheck.DIFFERENT_DATA)) {
@@ -483,7 +484,12 @@ record NodeChecks(PlanContext context) {
     }
 
     Refuse notInSpec(String member) {
-        ExternalSpec access = ((AdoptedSpec) context.spec()).access();
+        ExternalSpec access =
+                switch (context.spec()) {
+                    case AdoptedSpec adopted -> adopted.access();
+                    case ManagedSpec _ ->
+                            throw new IllegalStateException("a managed cluster has no nodes");
+                };
         return refusal(NodeView.Problem.of(access.noHostFor(context.spec().name(), member)));
     }
 

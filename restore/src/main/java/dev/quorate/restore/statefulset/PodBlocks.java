@@ -126,7 +126,7 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
     ///   stop; any finalizer stays
     void block(String name, Map<String, String> annotations, boolean abandon)
             throws InterruptedException {
-        Deadline patience = Deadline.after(WAIT_MIN);
+        Deadline shortestWait = Deadline.after(WAIT_MIN);
         Deadline creation = Deadline.after(REPORT_MAX);
         try (var _ = Waiting.on("the stop of pod " + name)) {
             while (true) {
@@ -138,10 +138,10 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
                 } else {
                     creation = Deadline.after(REPORT_MAX);
                     if (!begin(found.get(), annotations)
-                            && patience.expired()
+                            && shortestWait.expired()
                             && isOverdue(found.get(), clock.instant())) {
                         giveUp(found.get(), abandon);
-                        patience = Deadline.after(WAIT_MIN);
+                        shortestWait = Deadline.after(WAIT_MIN);
                     }
                 }
                 Deadline.pause(POLL_INTERVAL);

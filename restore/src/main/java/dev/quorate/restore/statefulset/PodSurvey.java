@@ -11,6 +11,7 @@ import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+import dev.quorate.net.Urls;
 
 import tools.jackson.databind.JsonNode;
 
@@ -69,7 +70,7 @@ record PodSurvey(
                 .map(pod ->
                         ExternalSpec.host(
                                 pod.name(),
-                                peerUrl(pod).map(URI::create).map(URI::getHost).orElse(pod.name()),
+                                peerUrl(pod).map(URI::create).map(Urls::host).orElse(pod.name()),
                                 Optional.empty()))
                 .toList();
     }

@@ -86,7 +86,7 @@ class StatefulSetRepairIT {
     }
 
     @Test
-    void repairsANewClaimOnlyWithItsRightsAndOutsideARollout() throws Exception {
+    void repairsReplacedClaimOnlyWithItsRightsAndOutsideARollout() throws Exception {
         etcd.kubectl("delete pvc data-etcd-2 --wait=false");
         etcd.kubectl("delete pod etcd-2");
         kubernetes.kubectl("delete", "pv", etcd.namespace() + "-data-etcd-2");
@@ -162,7 +162,13 @@ class StatefulSetRepairIT {
                 });
         awaitStatus("separate cluster", "quorate " + REPLACE);
 
-        assertThat(run(REPLACE + " --yes").expect(0).err())
+        // The Service may lead a new Quorate to just this pod.
+        etcd.register(
+                other,
+                files,
+                kubernetes.kubeconfig(),
+                "etcd-2.etcd.%s.svc.cluster.local".formatted(etcd.namespace()));
+        assertThat(other.succeed("member", "replace", "etcd-2", "-c", "prod", "--yes").err())
                 .containsIgnoringWhitespaces("has accepted writes up to revision 2");
     }
 

@@ -119,10 +119,16 @@ public final class EtcdStatefulSet {
     /// @param files receives the spec, the signing key and the store. A second registration reuses
     ///   them.
     public void register(Quorate quorate, Path files, Path kubeconfig) throws IOException {
+        register(quorate, files, kubeconfig, "etcd.%s.svc".formatted(namespace));
+    }
+
+    /// @param host of the only endpoint in the spec
+    public void register(Quorate quorate, Path files, Path kubeconfig, String host)
+            throws IOException {
         var settings =
                 new StringBuilder(
-                        "endpoints: [\"%s://etcd.%s.svc:2379\"]"
-                                .formatted(credentials.tls() ? "https" : "http", namespace));
+                        "endpoints: [\"%s://%s:2379\"]"
+                                .formatted(credentials.tls() ? "https" : "http", host));
         credentials
                 .client()
                 .ifPresent(pair ->

@@ -6,8 +6,8 @@ import dev.quorate.manager.observe.NodeView.Problem;
 import java.util.Map;
 import java.util.Optional;
 
-/// What a status knows about the pods of a StatefulSet. Only a command inspects them, because
-/// reading a volume starts a Job.
+/// The result of inspecting the pods of a StatefulSet for a status. Only a command inspects them,
+/// because reading a volume starts a Job.
 public sealed interface PodFacts {
     /// The cluster is no StatefulSet, or this report does not use the Kubernetes API.
     record Skipped() implements PodFacts {}
