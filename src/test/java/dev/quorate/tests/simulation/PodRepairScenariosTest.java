@@ -7,7 +7,10 @@ import static dev.quorate.tests.simulation.PodStory.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.manager.etcd.EndpointProbe;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Activity;
 import dev.quorate.manager.simulation.ModelStatefulSet.Access;
 import dev.quorate.tests.simulation.PodStory.Fault;
@@ -137,6 +140,38 @@ class PodRepairScenariosTest {
         });
     }
 
+    private static Optional<NodeView.Problem> problem(String text) {
+        return Optional.of(new NodeView.Problem(ErrorCode.HOST_UNREACHABLE, text, Remedy.RETRY));
+    }
+
+    @Test
+    void checksTheVolumeOfAServingPodBeforeItStopsIt() throws IOException {
+        play(story -> {
+            story.node(1).freeBytes = 1 << 20;
+            story.expectRefusal(REPLACE, "free space", "edit pvc");
+
+            story.node(1).pod().volumeProblem = problem("ErrImagePull");
+            for (String command : List.of(REPLACE, "member stop etcd-1", "member restart etcd-1")) {
+                story.expectRefusal(command, "ErrImagePull");
+            }
+        });
+    }
+
+    @Test
+    void releasesNoLearnerIntoARollout() throws IOException {
+        play(story -> {
+            story.empty(1);
+            PodStory.afterChange(story, "add h1", () -> story.owner.statefulSet.rollsOut = true);
+
+            assertThat(story.run(REPLACE + " --yes").err()).contains("a rollout is in progress");
+            assertThat(story.node(1).activity()).isEqualTo(NodeView.Activity.BLOCKED);
+
+            story.owner.statefulSet.rollsOut = false;
+            story.run(REPLACE + " --yes").expect(0);
+            assertThat(story.isWhole()).isTrue();
+        });
+    }
+
     @Test
     void refusesWithoutQuorumAmongTheOthers() throws IOException {
         play(story -> {
@@ -221,6 +256,8 @@ class PodRepairScenariosTest {
         play(story -> {
             var _ = story.site.powerOff(1);
             story.deployment.pass(6);
+
+            story.node(1).pod().volumeProblem = problem("the pod of the Job does not start");
 
             story.run("member remove etcd-1" + DEAD_NODE).expect(3);
 

@@ -257,6 +257,31 @@ class PodStatusScenariosTest {
     }
 
     @Test
+    void doesNotAdviseToBringBackTheNodeOfAPossibleSurvivor() throws IOException {
+        play(story -> {
+            var _ = story.site.powerOff(1);
+            PodStory.emptyTheOthers(story);
+            story.replaceManagerPod();
+
+            assertThat(status(story, 3))
+                    .contains("the other pods may have started empty", NEXT_RECOVER)
+                    .doesNotContain("bring the node back", "member replace");
+        });
+    }
+
+    @Test
+    void trustsKubernetesAboutASilentPodOnABusyMachine() throws IOException {
+        play(story -> {
+            story.empty(1);
+            var _ = story.site.cutFromManager(1);
+            story.deployment.starved = true;
+
+            assertThat(status(story, 3))
+                    .contains("DEGRADED: etcd-1 has lost its data", NEXT_REPLACE);
+        });
+    }
+
+    @Test
     void doesNotTakeAPodThatStillReplicatesForASurvivor() throws IOException {
         play(story -> {
             story.site.crashLoop(1);

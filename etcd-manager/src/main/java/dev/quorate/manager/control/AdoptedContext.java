@@ -121,8 +121,19 @@ public final class AdoptedContext extends ClusterContext {
     }
 
     ClusterView observeFor(Intent intent) throws IOException, InterruptedException {
+        if (access.statefulSet().isPresent()) {
+            stoppedBy(intent).forEach(cluster.nodes().hosts()::expectStop);
+        }
         ClusterView view = observe();
         return intent.concernsHosts() ? addNodes(view, Observer.Purpose.CHANGE) : view;
+    }
+
+    private static List<String> stoppedBy(Intent intent) {
+        return switch (intent) {
+            case Intent.Stop stop -> stop.hosts();
+            case Intent.Restart restart -> restart.hosts();
+            default -> intent.joiningHost().stream().toList();
+        };
     }
 
     ClusterView addNodes(ClusterView view, Observer.Purpose purpose)

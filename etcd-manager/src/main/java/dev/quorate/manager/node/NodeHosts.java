@@ -26,8 +26,12 @@ public interface NodeHosts extends HostClaims.Tokens, DataDiagnosis.Source, Auto
         return access.hosts();
     }
 
+    /// Says that a command will stop etcd on this host. Later inspections then read the volume of a
+    /// pod that still serves, so that an obstacle costs no member.
+    default void expectStop(String host) {}
+
     /// Returns within seconds, even if the node's disk hangs. Only a change waits longer, for the
-    /// volume of a blocked pod.
+    /// volume of a pod.
     NodeFacts inspect(HostSpec host) throws IOException, InterruptedException;
 
     /// Stops etcd, and keeps systemd or the kubelet from starting it, also after a reboot.

@@ -49,6 +49,16 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
             return Optional.empty();
         }
         Optional<Refuse> obstacle = NodeChecks.uninspected(host);
+        if (obstacle.isEmpty()
+                && context.memberAt(host).filter(seen -> seen.member().learner()).isPresent()) {
+            // A learner can become ready, and a rollout would then restart one of the remaining
+            // voters.
+            obstacle =
+                    host.requireNode()
+                            .pod()
+                            .flatMap(NodeView.PodView::unfit)
+                            .map(NodeChecks::refusal);
+        }
         if (obstacle.isEmpty() && context.view().quorum().held()) {
             obstacle = checks().ahead(host);
         } else if (obstacle.isEmpty()) {
@@ -175,7 +185,8 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
 
     private Optional<Decision> stopHook(List<String> hosts) {
         return named(hosts)
-                .flatMap(host -> checks().stopHook(host).stream())
+                .flatMap(host ->
+                        checks().stopHook(host).or(() -> NodeChecks.unreadable(host)).stream())
                 .findFirst()
                 .map(Decision.class::cast);
     }
@@ -235,8 +246,13 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
         }
         Optional<HostView> host = member.host().filter(HostView::reachable);
         if (host.isPresent()) {
-            return NodeChecks.uninspected(host.get())
-                    .or(() -> checks().mismatch(host.get()))
+            // The volume of a dead node cannot be read, and a removal leaves it as it is.
+            boolean withoutVolume =
+                    request.unstoppedOverride().isPresent()
+                            && !context.view().hasUnservedMemberAt(host.get().peerUrl());
+            Optional<Refuse> unread =
+                    withoutVolume ? Optional.empty() : NodeChecks.uninspected(host.get());
+            return unread.or(() -> checks().mismatch(host.get()))
                     .or(() -> checks().ahead(host.get()))
                     .map(context::refuseOrWait)
                     .or(() -> context.yieldLeadership(member, reason))

@@ -213,6 +213,17 @@ record NodeChecks(PlanContext context) {
         return node.obstacles().inspection().or(() -> volume).map(NodeChecks::refusal);
     }
 
+    /// Refuses to stop a serving pod whose volume no Job can read, because Quorate could not start
+    /// it again.
+    static Optional<Refuse> unreadable(HostView host) {
+        return host.requireNode()
+                .pod()
+                .filter(pod ->
+                        host.answered().isPresent() && pod.volumeProblem().equals(pod.unfit()))
+                .flatMap(NodeView.PodView::volumeProblem)
+                .map(NodeChecks::refusal);
+    }
+
     /// Refuses a node whose settings name one member, while it runs another one or none.
     Optional<Refuse> mismatch(HostView host) {
         NodeView node = host.requireNode();

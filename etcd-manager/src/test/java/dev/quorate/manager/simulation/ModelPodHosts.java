@@ -26,9 +26,11 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /// Models `PodHosts` for one process. Each request that changes a pod is a side effect. The
@@ -44,6 +46,8 @@ final class ModelPodHosts implements NodeHosts {
     private final SimulatedProcess program;
     private final ModelOwner owner;
     private final ModelStatefulSet set;
+    private final Set<String> expected = new HashSet<>();
+    private final Set<String> stopped = new HashSet<>();
     private @Nullable ClusterView etcd;
     private Observer.Purpose purpose = Observer.Purpose.STATUS;
 
@@ -68,6 +72,11 @@ final class ModelPodHosts implements NodeHosts {
                                 node.machine().spec().address(),
                                 Optional.empty()))
                 .toList();
+    }
+
+    @Override
+    public void expectStop(String host) {
+        expected.add(host);
     }
 
     private void requireApi() {
@@ -112,7 +121,12 @@ final class ModelPodHosts implements NodeHosts {
                         .isPresent();
         boolean blocked = service.activity() == Activity.BLOCKED;
         boolean down = blocked || (phase == PodView.Phase.FAILING && !responds);
-        boolean wanted = down && purpose != Observer.Purpose.MONITOR;
+        boolean next =
+                responds
+                        && expected.contains(host.name())
+                        && !stopped.contains(host.name())
+                        && Objects.requireNonNull(etcd).learners().isEmpty();
+        boolean wanted = (down || next) && purpose != Observer.Purpose.MONITOR;
         Optional<Problem> problem =
                 wanted ? denial().or(() -> pod.volumeProblem) : Optional.empty();
         boolean read = wanted && problem.isEmpty();
@@ -130,7 +144,7 @@ final class ModelPodHosts implements NodeHosts {
                         read,
                         problem,
                         denial().or(() -> unfit(node))
-                                .or(() -> blocked ? problem : Optional.empty()),
+                                .or(() -> blocked || next ? problem : Optional.empty()),
                         pod.survivor,
                         pod.stopHook,
                         pod.startMax,
@@ -245,6 +259,7 @@ final class ModelPodHosts implements NodeHosts {
         }
         ModelNode node = node(host);
         owner.invariants().beforeStop(program, node);
+        stopped.add(host.name());
         request(host, node.pod()::addFinalizer);
         request(host, node.pod()::delete);
         if (node.activity() != Activity.BLOCKED) {

@@ -33,6 +33,9 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
     /// stopped member no longer reports.
     static final String SURVIVOR = "quorate.dev/survivor";
 
+    /// Marks a pod that a restore has left out. The operator has given up its data.
+    static final String LEFT_OUT = "quorate.dev/left-out";
+
     /// Keeps the log line that explains why etcd failed, because the kubelet deletes the log.
     static final String LAST_ERROR = "quorate.dev/last-error";
 
@@ -167,11 +170,14 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
         }
     }
 
-    /// Removes one annotation from a blocked pod.
-    void removeAnnotation(String name, String key) throws InterruptedException {
+    /// Marks a pod, if it exists, as left out of a restored cluster. It is no survivor of that one.
+    void markLeftOut(String name) throws InterruptedException {
         ObjectNode patch = JsonNodeFactory.instance.objectNode();
-        patch.withObject("/metadata/annotations").putNull(key);
-        api.require(api.client().send("PATCH", api.path("pods", name), patch));
+        patch.withObject("/metadata/annotations").put(LEFT_OUT, "true").putNull(SURVIVOR);
+        KubeClient.Response response = api.client().send("PATCH", api.path("pods", name), patch);
+        if (!response.notFound()) {
+            api.require(response);
+        }
     }
 
     /// Adds the finalizer and deletes the pod. Returns false if it was already deleted.
@@ -265,7 +271,7 @@ record PodBlocks(StatefulSetApi api, String container, InstantSource clock) {
             finalizers.add(PodView.FINALIZER);
             annotations.forEach(notes::put);
         } else {
-            List.of(SURVIVOR, LAST_ERROR, ABANDONED).forEach(notes::putNull);
+            List.of(SURVIVOR, LEFT_OUT, LAST_ERROR, ABANDONED).forEach(notes::putNull);
         }
         KubeClient.Response response =
                 api.client().send("PATCH", api.path("pods", StatefulSetApi.name(pod)), patch);

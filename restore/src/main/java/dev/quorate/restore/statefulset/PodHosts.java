@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Reaches the members of a StatefulSet. A host is a pod: [PodBlocks] stops it, and [VolumeJobs]
@@ -66,9 +67,14 @@ public final class PodHosts implements NodeHosts {
     private final Map<String, String> variables;
     private final InstantSource clock;
 
-    /// The end of the brief wait for each volume, so that a Job that does not start delays only one
+    /// The end of the wait for each volume, so that a Job that does not start delays only one
     /// observation.
-    private final Map<String, Deadline> briefWaits = new ConcurrentHashMap<>();
+    private final Map<Wait, Deadline> waits = new ConcurrentHashMap<>();
+
+    /// The pods that a command will stop, and those that it has stopped.
+    private final Set<String> expected = ConcurrentHashMap.newKeySet();
+
+    private final Set<String> stopped = ConcurrentHashMap.newKeySet();
 
     /// The missing rights for each pod, if there are any.
     private final Map<String, Optional<Problem>> denials = new ConcurrentHashMap<>();
@@ -111,6 +117,14 @@ public final class PodHosts implements NodeHosts {
         return found.hosts();
     }
 
+    @Override
+    public void expectStop(String host) {
+        expected.add(host);
+    }
+
+    /// A block can free a volume, so it begins another wait.
+    private record Wait(String pod, boolean blocked, Duration limit) {}
+
     private PodSurvey survey() {
         return Objects.requireNonNull(survey, "the pods were not listed");
     }
@@ -144,8 +158,19 @@ public final class PodHosts implements NodeHosts {
                 purpose == Observer.Purpose.CHANGE || !responds || PodBlocks.hasBlock(pod);
         Optional<Problem> denial = needsRights ? denial(template) : Optional.empty();
         Volume volume = Volume.SKIPPED;
-        if (purpose != Observer.Purpose.MONITOR && (activity == Activity.BLOCKED || fails)) {
-            volume = denial.isPresent() ? Volume.unread(denial.get()) : read(template, activity);
+        boolean next =
+                expected.contains(template.name())
+                        && !stopped.contains(template.name())
+                        && process.isReady()
+                        && seen.member(template)
+                                .filter(member -> member.member().learner())
+                                .isEmpty();
+        if (purpose != Observer.Purpose.MONITOR
+                && (activity == Activity.BLOCKED || fails || next)) {
+            volume =
+                    denial.isPresent()
+                            ? Volume.unread(denial.get())
+                            : read(template, activity == Activity.BLOCKED, next);
         } else if (process.phase() == PodView.Phase.PENDING && denial.isEmpty()) {
             volume = ofPendingPod(template);
         }
@@ -173,11 +198,19 @@ public final class PodHosts implements NodeHosts {
                 volume.data()
                         .map(NodeReport.Data::storage)
                         .orElse(NodeFacts.Storage.unread(volumeClaims(template))),
-                volume.data().map(NodeReport.Data::log).orElse(NodeFacts.Log.UNREAD),
+                volume.data().map(data -> logOf(pod, data.log())).orElse(NodeFacts.Log.UNREAD),
                 Optional.empty(),
                 process.isStopping(),
                 false,
                 Optional.of(view));
+    }
+
+    /// The index of a pod that a restore has left out says nothing about the restored cluster.
+    private static NodeFacts.Log logOf(JsonNode pod, NodeFacts.Log log) {
+        if (PodBlocks.annotation(pod, PodBlocks.LEFT_OUT).isEmpty()) {
+            return log;
+        }
+        return new NodeFacts.Log(log.writer(), log.lastIndex(), 0, log.restored());
     }
 
     private NodeFacts.Settings settings(PodSurvey seen, EtcdPod template) {
@@ -238,14 +271,18 @@ public final class PodHosts implements NodeHosts {
         }
     }
 
-    private Volume read(EtcdPod template, Activity activity)
+    /// @param next whether the pod serves, and is about to be stopped
+    private Volume read(EtcdPod template, boolean blocked, boolean next)
             throws IOException, InterruptedException {
-        boolean blocked = activity == Activity.BLOCKED;
-        Deadline deadline =
-                blocked && purpose == Observer.Purpose.CHANGE
-                        ? Deadline.after(VolumeJobs.START_MAX)
-                        : briefWaits.computeIfAbsent(
-                                template.name(), _ -> Deadline.after(BRIEF_WAIT));
+        boolean needed = blocked || next;
+        var wait =
+                new Wait(
+                        template.name(),
+                        blocked,
+                        needed && purpose == Observer.Purpose.CHANGE
+                                ? VolumeJobs.START_MAX
+                                : BRIEF_WAIT);
+        Deadline deadline = waits.computeIfAbsent(wait, _ -> Deadline.after(wait.limit()));
         try {
             if (!requireVolumeClaims(template, blocked) && !blocked) {
                 return Volume.notYet(
@@ -255,7 +292,7 @@ public final class PodHosts implements NodeHosts {
                                         api().kubectl("logs " + template.name())));
             }
             var _ = jobs().start(template, deadline);
-            briefWaits.remove(template.name());
+            waits.remove(wait);
             NodeReport report = NodeReport.parse(jobs().call(template, "inspect"));
             return new Volume(
                     Optional.of(report.data(volumeClaims(template))), Optional.empty(), true);
@@ -264,7 +301,7 @@ public final class PodHosts implements NodeHosts {
                 return Volume.unread(
                         Problem.of(failed.withRemedy(failed.remedy().or(giveUpVolume(template)))));
             }
-            return deadline.expired() && !blocked
+            return deadline.expired() && !needed
                     ? Volume.notYet(failed)
                     : Volume.unread(Problem.of(failed));
         }
@@ -358,10 +395,7 @@ public final class PodHosts implements NodeHosts {
         new RestoreRights(api(), survey().set()).requireForBlocking(List.of(template.name()));
         JsonNode pod = api().get("pods", template.name()).orElse(MissingNode.getInstance());
         var process = new PodProcess(pod, template.containerName(), clock.instant());
-        // An image that cannot be pulled must not cost a member that serves.
-        if (process.isReady() && requireVolumeClaims(template, false)) {
-            var _ = jobs().start(template, Deadline.after(VolumeJobs.START_MAX));
-        }
+        stopped.add(template.name());
         String error = process.fails() ? failure(template, pod).evidence() : "";
         awaitBlock(
                 template,

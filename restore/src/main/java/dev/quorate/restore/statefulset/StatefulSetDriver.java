@@ -261,6 +261,10 @@ public final class StatefulSetDriver implements InPlaceDriver {
                                                         "only if the volume's node is powered"
                                                                 + " off")));
             }
+            if (failed.code() == ErrorCode.HOST_UNREACHABLE) {
+                throw failed.withRemedy(
+                        failed.remedy().or(pods.ifVolumeOfMissingPodIsLost(pod.name())));
+            }
             throw failed;
         }
     }
@@ -592,6 +596,8 @@ public final class StatefulSetDriver implements InPlaceDriver {
         // etcd's pod may go to another node, where a volume that is in use cannot be attached.
         var _ = Deadline.after(Duration.ofSeconds(30)).await(POLL_INTERVAL, () -> !jobs.running());
         save(set.pods().size(), false);
+        // The operator may have released such a pod while there were no replicas.
+        pods.leaveOut(leftOut());
         startup.expect(hosts(cluster.record().restore()));
         startup.replaceFailed();
         startup.await(steps, Deadline.after(timeout));

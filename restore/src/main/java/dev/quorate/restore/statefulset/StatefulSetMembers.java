@@ -27,6 +27,11 @@ record StatefulSetMembers(
         List<Peer> peers,
         String clusterToken,
         Optional<EtcdVersion> version) {
+    /// The controller creates a PVC only together with its pod.
+    static final Remedy CREATE_PVC =
+            Remedy.check(
+                    "create an empty PVC with that name, like the volumeClaimTemplate, then run the"
+                            + " same command again");
 
     /// @throws dev.quorate.OperatorException if a restore would be unsafe or could not finish
     static StatefulSetMembers read(StatefulSetApi api, AdoptedCluster cluster, JsonNode set)
@@ -226,11 +231,8 @@ record StatefulSetMembers(
             if (volumeClaim.isEmpty()) {
                 throw api.refusal(
                         "PVC %s is missing or being deleted".formatted(mount.volumeClaim()),
-                        replicas == 0
-                                ? Remedy.check(
-                                        "create an empty PVC with that name, like the"
-                                                + " volumeClaimTemplate, then run the same command"
-                                                + " again")
+                        replicas == 0 || api.get("pods", pod.name()).isEmpty()
+                                ? CREATE_PVC
                                 : api.kubectl(
                                         "delete pod %s  # the new pod gets an empty PVC"
                                                 .formatted(pod.name())));

@@ -178,7 +178,19 @@ public final class StatefulSetPods {
         for (String pod : silentFirst) {
             blocks.beginOrAnnotate(pod, annotations);
         }
-        FanOut.onAll(silentFirst, pod -> blocks.block(pod, annotations, abandons));
+        FanOut.onAll(silentFirst, pod -> blockIfCreated(pod, annotations, abandons));
+    }
+
+    /// Blocks a pod, unless it vanishes and Kubernetes will create no successor.
+    private void blockIfCreated(String pod, Map<String, String> annotations, boolean abandon)
+            throws InterruptedException {
+        try {
+            blocks.block(pod, annotations, abandon);
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.TIMED_OUT || !blockable(List.of(pod)).isEmpty()) {
+                throw failed;
+            }
+        }
     }
 
     /// Returns the pods whose volumes cannot be used: those on a silent node, and those that cannot
@@ -196,6 +208,22 @@ public final class StatefulSetPods {
             }
         }
         return unreachable.stream().sorted().toList();
+    }
+
+    /// Returns the steps for a missing pod whose volume is on a lost node. It cannot be left out,
+    /// because nothing would keep its successor from starting.
+    Remedy ifVolumeOfMissingPodIsLost(String pod) throws InterruptedException {
+        if (api.get("pods", pod).isPresent()) {
+            return Remedy.NONE;
+        }
+        return api.kubectl("delete pvc")
+                .withAll(volumeClaims(pod))
+                .comment("only if the node is lost for good")
+                .then(StatefulSetMembers.CREATE_PVC);
+    }
+
+    private List<String> volumeClaims(String pod) {
+        return set.pod(pod).mounts().stream().map(EtcdPod.Mount::volumeClaim).distinct().toList();
     }
 
     boolean isUnscheduled(String pod) throws InterruptedException {
@@ -248,10 +276,8 @@ public final class StatefulSetPods {
 
     /// Returns the steps that give a pod empty volumes. Quorate never deletes a PVC.
     private Remedy giveUpVolumes(String pod) {
-        List<String> volumeClaims =
-                set.pod(pod).mounts().stream().map(EtcdPod.Mount::volumeClaim).distinct().toList();
         return api.kubectl("delete --wait=false pvc")
-                .withAll(volumeClaims)
+                .withAll(volumeClaims(pod))
                 .comment("only if the node is lost for good")
                 .then(api.kubectl("delete --wait=false --force pod " + pod))
                 .then(
@@ -289,10 +315,10 @@ public final class StatefulSetPods {
     /// data. They are no survivors of the new cluster.
     void leaveOut(List<String> pods) throws IOException, InterruptedException {
         FanOut.onAll(
-                pods,
+                blockable(pods),
                 pod -> {
-                    blocks.block(pod, Map.of(), /* abandon= */ true);
-                    blocks.removeAnnotation(pod, PodBlocks.SURVIVOR);
+                    blockIfCreated(pod, Map.of(), /* abandon= */ true);
+                    blocks.markLeftOut(pod);
                 });
     }
 

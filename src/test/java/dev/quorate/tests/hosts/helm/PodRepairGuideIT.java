@@ -79,6 +79,17 @@ class PodRepairGuideIT {
         assertThat(kubectl("get pods -l app=etcd -o 'jsonpath={..finalizers}'")).isEmpty();
 
         scriptStillDeletesTheDataOfARemovedMember();
+        blocksNoPodForLackOfAPassword();
+    }
+
+    private void blocksNoPodForLackOfAPassword() {
+        kubectl(
+                "exec etcd-0 -- sh -c 'echo other | etcdctl --command-timeout 30s user passwd root"
+                        + " --interactive=false'");
+
+        quorate("dr recover-quorum --confirm prod").expectRefusal(6, "etcd rejects Quorate");
+
+        etcd.assertNothingRemains();
     }
 
     private void repairsAnEmptiedVolumeWithThreeCommands() throws IOException {
@@ -139,6 +150,7 @@ class PodRepairGuideIT {
         kubectl("delete pod etcd-2");
         await().atMost(DEADLINE)
                 .until(() -> events("etcd-2").contains("because the stop hook has removed"));
+        kubectl("wait pod -l app=etcd --for condition=Ready --timeout 4m");
     }
 
     private void replace(String pod) {

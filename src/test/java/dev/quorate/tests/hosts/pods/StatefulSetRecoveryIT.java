@@ -132,9 +132,10 @@ class StatefulSetRecoveryIT {
         assertThat(blocked()).containsExactly("etcd-2");
 
         // The volume is back, with a log that is longer than that of the new cluster.
-        run(quorate, "member replace etcd-2 --yes").expectRefusal(6, "--override different-data");
-        run(quorate, "member replace etcd-2 --yes --override different-data --reason old")
-                .expect(0);
+        assertThat(run(quorate, "cluster status").toString())
+                .contains("quorate member replace etcd-2")
+                .doesNotContain("recover-quorum");
+        run(quorate, "member replace etcd-2 --yes").expect(0);
         assertThat(run(quorate, "cluster status").out()).contains("3/3 healthy");
         etcd.assertNothingRemains();
     }

@@ -6,6 +6,7 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.SafetyCheck;
 import dev.quorate.Subcommand;
+import dev.quorate.Text;
 import dev.quorate.app.EtcdInstaller;
 import dev.quorate.app.ProgressListener;
 import dev.quorate.app.cluster.ChangeService;
@@ -19,7 +20,7 @@ import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.NodeView;
-import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.observe.ProbeResult;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
@@ -220,11 +221,40 @@ record InPlaceCluster(
     /// serving, nor verify their successors. The preflight decides about members that reject
     /// Quorate, because a restore may cure that.
     void requireResponsive(ClusterView view) throws IOException, InterruptedException {
-        boolean rejected =
-                view.probes().values().stream().anyMatch(probe -> probe.refusal().isPresent())
-                        || !view.answers().stream().allMatch(Answered::acceptsLogin);
-        if (!QuorumStarter.hasQuorum(view) && !rejected) {
+        if (!QuorumStarter.hasQuorum(view) && rejection(view).isEmpty()) {
             requireNoSilentMajority(view);
+        }
+    }
+
+    private static Optional<ProbeResult.NoResponse> rejection(ClusterView view) {
+        return view.probes().values().stream()
+                .flatMap(probe -> probe.refusal().stream())
+                .findFirst();
+    }
+
+    /// Refuses to stop members ahead of the preflight while they reject Quorate. A healthy cluster
+    /// then seems to have no quorum.
+    void requireAccepted(ClusterView view) {
+        Optional<ProbeResult.NoResponse> rejection = rejection(view);
+        if (rejection.isPresent()
+                && !QuorumStarter.hasQuorum(view)
+                && !options.overrides().contains(SafetyCheck.PREFLIGHT)) {
+            throw ErrorCode.ETCD_DENIED
+                    .error(
+                            "cannot tell whether cluster \"%s\" has quorum, because etcd rejects Quorate: %s"
+                                    .formatted(
+                                            handle.name(),
+                                            Text.printable(rejection.get().reason())),
+                            rejection
+                                    .get()
+                                    .remedy(stored)
+                                    .or(
+                                            Remedy.repeat()
+                                                    .overriding(SafetyCheck.PREFLIGHT)
+                                                    .comment(
+                                                            "only if you know that quorum is"
+                                                                    + " lost")))
+                    .as(Failure.REFUSED);
         }
     }
 

@@ -86,6 +86,7 @@ record SurvivorBlocker(InPlacePlanner planner, StatefulSetPods pods, Wanted from
     /// Returns the pods to block. The volumes decide whether a quorum counts, but a survivor cannot
     /// wait for a Job if the member list already suggests that it does not.
     private List<String> select(ClusterView view) throws IOException, InterruptedException {
+        planner.cluster().requireAccepted(view);
         if (!pods.mayHaveStartedEmpty(view) || !QuorumStarter.hasQuorum(view)) {
             planner.cluster().requireNoQuorum(view, from);
         }

@@ -30,7 +30,6 @@ import dev.quorate.restore.rescue.Verdict;
 import dev.quorate.restore.rescue.read.Bootstrap;
 import dev.quorate.restore.rescue.read.Damage;
 import dev.quorate.restore.rescue.read.StoppedMember;
-import dev.quorate.restore.statefulset.StatefulSetDriver;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -198,7 +197,7 @@ final class Survivors implements Closeable {
         if (bootstraps.isEmpty()) {
             return false;
         }
-        int pods = ((StatefulSetDriver) cluster.driver()).pods().names().size();
+        int pods = cluster.statefulSet().orElseThrow().names().size();
         return bootstraps.size() > 1 || bootstraps.getFirst().mayBeRepeated(pods);
     }
 
@@ -337,10 +336,12 @@ final class Survivors implements Closeable {
         }
         if (members.isEmpty()) {
             // The database is too damaged to list the members.
-            int expected =
-                    cluster.stored()
-                            .desiredMembers()
+            int hosts =
+                    cluster.statefulSet()
+                            .map(pods -> pods.names().size())
                             .orElse(cluster.stored().accessibleHosts().size());
+            int expected = cluster.stored().desiredMembers().orElse(hosts);
+
             return 2 * complete.size() > expected;
         }
         complete.retainAll(members);

@@ -1,6 +1,7 @@
 package dev.quorate.app.status;
 
 import dev.quorate.OperatorException;
+import dev.quorate.Problem;
 import dev.quorate.ProcessorTime;
 import dev.quorate.Text;
 import dev.quorate.app.Clusters;
@@ -93,16 +94,15 @@ public final class StatusService {
         certificates.addAll(
                 PresentedCertificates.read(cluster.spec(), cluster.etcd(), view, Probes.BRIEF)
                         .served());
-        var checks =
-                new ClusterFacts.Checks(
-                        view.hasLateProbe() && processor.starved(),
-                        MemberPreflight.rootDenied(cluster.etcd(), view, timeout));
+        boolean starved = view.hasLateProbe() && processor.starved();
+        Optional<Problem> denied = MemberPreflight.rootDenied(cluster.etcd(), view, timeout);
         PodFacts pods = new PodFacts.Skipped();
         if (withPods
                 && cluster instanceof AdoptedCluster adopted
                 && adopted.spec().isStatefulSet()) {
             pods = new PodInspection(adopted).inspect(view);
         }
+        var checks = new ClusterFacts.Checks(starved && !pods.explainSilence(), denied);
         return status(cluster, new LiveStatus.Probe(view, certificates, checks), indexes, pods);
     }
 

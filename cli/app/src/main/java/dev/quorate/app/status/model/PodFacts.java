@@ -1,6 +1,9 @@
 package dev.quorate.app.status.model;
 
+import dev.quorate.manager.host.MemberFailure;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.HostView;
+import dev.quorate.manager.observe.NodeView;
 import dev.quorate.manager.observe.NodeView.Problem;
 
 import java.util.Map;
@@ -9,6 +12,24 @@ import java.util.Optional;
 /// The result of inspecting the pods of a StatefulSet for a status. Only a command inspects them,
 /// because reading a volume starts a Job.
 public sealed interface PodFacts {
+    /// Returns whether Kubernetes confirms that each silent member is down, so that its timeout is
+    /// no fault of this machine.
+    default boolean explainSilence() {
+        return this instanceof Inspected pods
+                && !pods.view().members().isEmpty()
+                && pods.view().members().stream()
+                        .allMatch(member ->
+                                member.healthy()
+                                        || member.host()
+                                                .map(HostView::requireNode)
+                                                .filter(PodFacts::isDown)
+                                                .isPresent());
+    }
+
+    private static boolean isDown(NodeView node) {
+        return node.blocked() || !node.contents().lastExit().equals(MemberFailure.NONE);
+    }
+
     /// The cluster is no StatefulSet, or this report does not use the Kubernetes API.
     record Skipped() implements PodFacts {}
 

@@ -81,6 +81,10 @@ record PodFault(ClusterView view, HostView host, PodView pod) {
         if (view.quorum().held() && view.lacksWritesOf(host)) {
             return Cause.AHEAD;
         }
+        // Bringing such a pod back could destroy the only copy of the data.
+        if (node().unread() && view.quorum().held() && view.hasUnservedMemberAt(host.peerUrl())) {
+            return Cause.NEVER_SERVED;
+        }
         return placement().or(this::membership).or(this::data).orElseGet(this::otherCause);
     }
 
@@ -162,18 +166,12 @@ record PodFault(ClusterView view, HostView host, PodView pod) {
     }
 
     private Cause otherCause() {
-        if (node().unread() && view.quorum().held() && neverServed()) {
-            return Cause.NEVER_SERVED;
-        }
+
         if (node().blocked()) {
             boolean intact = hasLog() && failure().equals(MemberFailure.NONE);
             return intact ? Cause.STOPPED : Cause.UNKNOWN;
         }
         return pod.phase() == PodView.Phase.FAILING ? Cause.UNKNOWN : Cause.NONE;
-    }
-
-    private boolean neverServed() {
-        return member().filter(seen -> seen.member().clientUrls().isEmpty()).isPresent();
     }
 
     /// Returns a sentence that begins with the pod's name.

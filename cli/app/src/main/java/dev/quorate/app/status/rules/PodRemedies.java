@@ -104,7 +104,18 @@ record PodRemedies(ClusterFacts facts) {
             case NODE_SILENT ->
                     pod.pod().kubectl("get nodes").comment("bring the node back").or(abandon(pod));
             case PENDING -> schedule(pod);
-            case NEVER_SERVED -> logs(pod).or(recover().comment("if the pod has the data to keep"));
+            case NEVER_SERVED ->
+                    recover()
+                            .comment(
+                                    "before the pod starts again; compares the volumes, and asks"
+                                            + " first")
+                            .or(
+                                    pod.pod()
+                                            .kubectl("describe pod")
+                                            .with(pod.name())
+                                            .comment(
+                                                    "if the cluster is new, and this pod has never"
+                                                            + " run"));
             case UNKNOWN -> investigate(pod);
             case AHEAD -> recover();
             case NONE,
