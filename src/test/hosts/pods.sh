@@ -247,7 +247,7 @@ etcd() {
     local password='' flags='' volumes='' mounts='{name: data, mountPath: /var/lib/etcd}' claims=(data) etcdctl=(etcdctl) rewrite=(cat)
     shift
     namespace "$ns"
-    etcd_image=$(on_node 'ctr -n k8s.io images ls -q' </dev/null | grep -m 1 '/k8s/etcd:')
+    etcd_image=$(on_node 'ctr -n k8s.io images ls -q' </dev/null | grep /k8s/etcd: | sed -n 1p)
     for option; do
         case $option in
             --newest)

@@ -158,6 +158,28 @@ class PodRepairScenariosTest {
     }
 
     @Test
+    void doesNotSayThatACrashLoopingPodRuns() throws IOException {
+        play(story -> {
+            story.site.crashLoop(1);
+            story.deployment.pass(6);
+
+            story.expectRefusal("member start etcd-1", "is not blocked, but etcd does not serve");
+        });
+    }
+
+    @Test
+    void doesNotCallTheLearnerOfAnInterruptedRepairAVoter() throws IOException {
+        play(story -> {
+            story.empty(1);
+            PodStory.afterChange(story, "add h1", () -> story.site.crashLoop(3));
+            assertThat(story.run(REPLACE + " --yes").exitCode()).isNotZero();
+
+            assertThat(story.run("member start etcd-1 --dry-run").err())
+                    .doesNotContain("is a voter", "member remove");
+        });
+    }
+
+    @Test
     void releasesNoLearnerIntoARollout() throws IOException {
         play(story -> {
             story.empty(1);

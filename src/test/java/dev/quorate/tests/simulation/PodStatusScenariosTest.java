@@ -257,7 +257,7 @@ class PodStatusScenariosTest {
     }
 
     @Test
-    void doesNotAdviseToBringBackTheNodeOfAPossibleSurvivor() throws IOException {
+    void doesNotAdviseToStartTheNodeOfAPossibleSurvivor() throws IOException {
         play(story -> {
             var _ = story.site.powerOff(1);
             PodStory.emptyTheOthers(story);
@@ -265,7 +265,7 @@ class PodStatusScenariosTest {
 
             assertThat(status(story, 3))
                     .contains("the other pods may have started empty", NEXT_RECOVER)
-                    .doesNotContain("bring the node back", "member replace");
+                    .doesNotContain("get nodes", "member replace");
         });
     }
 

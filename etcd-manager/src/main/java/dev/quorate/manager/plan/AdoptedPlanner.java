@@ -195,6 +195,17 @@ record AdoptedPlanner(PlanContext context, ExternalSpec access) {
     /// last.
     private Decision start(List<String> hosts) {
         Decision next = unblock(hosts).orElseGet(() -> new ProcessPlanner(context).start(hosts));
+        boolean nothingToStart =
+                !(next instanceof Decision.Proceed || next instanceof Refuse)
+                        && context.operation().done().isEmpty();
+        if (nothingToStart) {
+            next =
+                    named(hosts)
+                            .flatMap(host -> checks().crashLoops(host).stream())
+                            .findFirst()
+                            .map(Decision.class::cast)
+                            .orElse(next);
+        }
         return next instanceof Refuse
                 ? named(hosts)
                         .flatMap(host -> NodeChecks.uninspected(host).stream())

@@ -213,6 +213,20 @@ record NodeChecks(PlanContext context) {
         return node.obstacles().inspection().or(() -> volume).map(NodeChecks::refusal);
     }
 
+    /// Refuses to start a pod that Kubernetes already restarts in vain.
+    Optional<Refuse> crashLoops(HostView host) {
+        Optional<NodeView.PodView> pod =
+                host.requireNode().pod().filter(at -> at.phase() == NodeView.PodView.Phase.FAILING);
+        if (pod.isEmpty() || host.answered().isPresent()) {
+            return Optional.empty();
+        }
+        return refuse(
+                ErrorCode.NOT_SERVING,
+                "pod %s is not blocked, but etcd does not serve there (%s)"
+                        .formatted(host.name(), pod.get().state()),
+                command(Subcommand.CLUSTER_STATUS).comment("shows the cause"));
+    }
+
     /// Refuses to stop a serving pod whose volume no Job can read, because Quorate could not start
     /// it again.
     static Optional<Refuse> unreadable(HostView host) {

@@ -218,6 +218,7 @@ record ProcessPlanner(PlanContext context) {
         }
         var notLost =
                 context.memberAt(host)
+                        .filter(seen -> !seen.member().learner())
                         .flatMap(new DegradedConditions(context)::ofVoter)
                         .filter(Refuse.class::isInstance)
                         .map(Refuse.class::cast);
