@@ -312,6 +312,9 @@ class PodStatusScenariosTest {
                             "(likewise etcd-2 and etcd-3)",
                             NEXT_RECOVER)
                     .doesNotContain("member start", "member replace");
+            assertThat(story.run("cluster status -o wide").toString())
+                    .containsIgnoringWhitespaces(
+                            "patch pod etcd-3", "only if no pod has lost its volume");
         });
     }
 

@@ -34,9 +34,9 @@ import java.util.Optional;
             "First starts the members whose data is intact. If that does not restore quorum,"
                 + " compares the surviving members with the backups, and rebuilds the cluster in"
                 + " place from the source that loses least.",
-            "The pods of a StatefulSet are blocked before they are read, because empty pods can"
-                + " destroy their data. The command asks first, and they stay blocked if it does"
-                + " not finish."
+            "The surviving pods of a StatefulSet are blocked before they are read, because empty"
+                + " pods can destroy their data. The command asks first, and they stay blocked if"
+                + " it does not finish."
         },
         footer = {
             "  quorate dr recover-quorum -c prod",

@@ -110,15 +110,15 @@ record SurvivorBlocker(InPlacePlanner planner, StatefulSetPods pods, Wanted from
                 "Quorate keeps %s blocked until a recovery or a restore replaces the data. Releasing a pod earlier can destroy its data."
                         .formatted(describe(blocked));
         String before = failed.changedNothing() ? "No data was changed." : failed.unchanged();
-        Remedy status = Subcommand.CLUSTER_STATUS.on(cluster);
-        return failed.withUnchanged(before + " " + stay)
-                .withRemedy(
-                        failed.remedy()
-                                .without(step -> step.runs(Subcommand.CLUSTER_STATUS))
-                                .then(
-                                        status.comment(
-                                                "shows the blocked pods, and how to release"
-                                                        + " them")));
+        Remedy remedy = failed.remedy();
+        if (remedy.steps().stream().noneMatch(step -> step.runs(Subcommand.CLUSTER_STATUS))) {
+            remedy =
+                    remedy.then(
+                            Subcommand.CLUSTER_STATUS
+                                    .on(cluster)
+                                    .comment("shows the blocked pods, and how to release them"));
+        }
+        return failed.withUnchanged(before + " " + stay).withRemedy(remedy);
     }
 
     private static String describe(List<String> names) {

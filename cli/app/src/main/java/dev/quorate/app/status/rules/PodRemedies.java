@@ -94,6 +94,14 @@ record PodRemedies(ClusterFacts facts) {
         return repair(pod);
     }
 
+    /// Like [#forPod], but also says how to release a survivor without a recovery.
+    Remedy forBlock(PodFault pod) {
+        if (!pod.pod().survivor() || hasQuorum() || facts.manager().operation().isPresent()) {
+            return forPod(pod);
+        }
+        return forPod(pod).or(pod.pod().release().comment("only if no pod has lost its volume"));
+    }
+
     private Remedy repair(PodFault pod) {
         if (mayStart(pod)) {
             return on(Subcommand.MEMBER_START, pod).comment("releases the pod with its data");

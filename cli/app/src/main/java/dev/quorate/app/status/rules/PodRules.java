@@ -131,7 +131,7 @@ final class PodRules {
             }
             conditions.add(
                     Condition.of(Reason.POD_BLOCKED, pod.name(), message)
-                            .withRemedy(new PodRemedies(facts).forPod(pod)));
+                            .withRemedy(new PodRemedies(facts).forBlock(pod)));
         }
         return conditions;
     }
