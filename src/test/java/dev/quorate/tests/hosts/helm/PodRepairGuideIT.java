@@ -114,7 +114,7 @@ class PodRepairGuideIT {
     }
 
     private void repairsARemovedMemberWhoseDataRemains() throws Exception {
-        etcd.etcdctl("member", "remove", Files.readString(memberIdFile("etcd-1")).strip());
+        removeMember(Files.readString(memberIdFile("etcd-1")).strip());
         await().atMost(DEADLINE)
                 .until(() -> events("etcd-1").contains("failed with a stale member_id"));
 
@@ -138,9 +138,7 @@ class PodRepairGuideIT {
 
     /// Shows that the repairs have avoided a real danger.
     private void scriptStillDeletesTheDataOfARemovedMember() throws Exception {
-        etcd.etcdctl(
-                "member",
-                "remove",
+        removeMember(
                 etcd.etcdctl("member", "list")
                         .replaceFirst("(?s).*\\b(\\w+), started, etcd-2,.*", "$1"));
         await().atMost(DEADLINE)
@@ -151,6 +149,14 @@ class PodRepairGuideIT {
         await().atMost(DEADLINE)
                 .until(() -> events("etcd-2").contains("because the stop hook has removed"));
         kubectl("wait pod -l app=etcd --for condition=Ready --timeout 4m");
+    }
+
+    /// Retries, because etcd refuses changes until the members have been connected for 5s.
+    private void removeMember(String id) {
+        await().atMost(DEADLINE)
+                .pollInterval(Duration.ofSeconds(1))
+                .ignoreExceptionsInstanceOf(IllegalStateException.class)
+                .until(() -> !etcd.etcdctl("member", "remove", id).isEmpty());
     }
 
     private void replace(String pod) {

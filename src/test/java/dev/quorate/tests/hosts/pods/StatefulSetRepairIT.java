@@ -136,8 +136,11 @@ class StatefulSetRepairIT {
                         .findFirst()
                         .orElseThrow()
                         .split(",", 2)[0];
+        // etcd refuses changes until the members have been connected for 5s.
         await().atMost(Duration.ofMinutes(1))
-                .untilAsserted(() -> etcd.etcdctl("member", "remove", id));
+                .pollInterval(Duration.ofSeconds(1))
+                .ignoreExceptionsInstanceOf(IllegalStateException.class)
+                .until(() -> !etcd.etcdctl("member", "remove", id).isEmpty());
         awaitStatus("removed", "quorate " + REPLACE);
 
         run(REPLACE + " --yes").expect(0);
