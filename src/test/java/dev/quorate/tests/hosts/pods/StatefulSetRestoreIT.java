@@ -155,7 +155,10 @@ class StatefulSetRestoreIT {
                         "get service etcd -o json | jq -c 'del(.metadata.resourceVersion,"
                                 + " .metadata.uid)'");
         kubectl(etcd, "delete service etcd");
-        var undo = CompletableFuture.supplyAsync(() -> release.run(UNDO.split(" ")));
+        // The pods are ready and may serve, although Quorate can no longer reach them.
+        release.run(UNDO.split(" ")).expectRefusal(6, "--override silent-members");
+        String overridden = UNDO + " --override silent-members --reason test";
+        var undo = CompletableFuture.supplyAsync(() -> release.run(overridden.split(" ")));
         await().atMost(DEADLINE)
                 .pollInterval(Duration.ofSeconds(2))
                 .until(() ->
