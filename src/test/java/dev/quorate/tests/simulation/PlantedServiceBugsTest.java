@@ -102,8 +102,7 @@ class PlantedServiceBugsTest {
                             "wrongDataIsReportedAndUndone"),
                     new Bug(
                             "recovery/InPlaceCluster",
-                            "!(from instanceof Wanted.Named(var member) &&"
-                                    + " others.contains(member))",
+                            "!named && !lacksWritesOfAnyPod(others)",
                             "false",
                             RecoveryScenariosTest.class,
                             "healthyClusterIsNeitherRecoveredNorUndone"),

@@ -46,6 +46,10 @@ final class PasswordLogin implements ClientInterceptor {
     private final Supplier<List<Channel>> others;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile String token = "";
+
+    /// Whether another member has issued the token.
+    private volatile boolean borrowed;
+
     private @Nullable Rejection rejection;
 
     /// The channel of the latest call, because jetcd does not expose its channel.
@@ -109,7 +113,18 @@ final class PasswordLogin implements ClientInterceptor {
             }
         }
         renew(sent, Objects.requireNonNull(channel), options);
-        return attempt.run();
+        try {
+            return attempt.run();
+        } catch (StatusException e) {
+            // A learner misses a login that precedes its snapshot. The voter has accepted the
+            // password.
+            if (borrowed && GrpcFailures.isStaleToken(e.getStatus())) {
+                throw Status.UNAVAILABLE
+                        .withDescription("the learner does not know the login yet")
+                        .asException();
+            }
+            throw e;
+        }
     }
 
     /// Logs in now, unless there is a token or no user.
@@ -140,12 +155,15 @@ final class PasswordLogin implements ClientInterceptor {
     private String authenticateAnywhere(Channel to, CallOptions options)
             throws StatusException, InterruptedException {
         try {
-            return authenticate(login.orElseThrow(), to, options);
+            String own = authenticate(login.orElseThrow(), to, options);
+            borrowed = false;
+            return own;
         } catch (StatusException refused) {
             if (!GrpcFailures.errorText(refused.getStatus())
                     .endsWith("rpc not supported for learner")) {
                 throw refused;
             }
+            borrowed = true;
             for (Channel other : others.get()) {
                 try {
                     return authenticate(login.orElseThrow(), other, options);
