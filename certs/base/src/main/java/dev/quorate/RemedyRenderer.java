@@ -50,7 +50,7 @@ public record RemedyRenderer(
         /// @param added the option and its values
         boolean offers(List<String> added);
 
-        /// Returns false if the command has named another cluster.
+        /// Returns false if the command's store options and kit are for another cluster.
         boolean concerns(String cluster);
 
         /// Returns the path that the command was given with `--recovery-kit`.
@@ -162,7 +162,9 @@ public record RemedyRenderer(
     }
 
     private static StoreUse storeUse(RemedyStep step) {
-        if (step.cluster().isEmpty() || step.arguments().contains("--from-file")) {
+        if (step.cluster().isEmpty()
+                || step.arguments().contains("--from-file")
+                || step.arguments().contains("--from-cluster")) {
             return StoreUse.NONE;
         }
         // The default level compares only the checksums of the stored bytes.

@@ -3,6 +3,7 @@ package dev.quorate.cli.backup;
 import dev.quorate.OperatorException;
 import dev.quorate.app.backup.BackupContents;
 import dev.quorate.app.backup.BackupService;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.cli.command.AfterOutputException;
 import dev.quorate.cli.option.ContentOptions;
 import dev.quorate.cli.option.IdentityOption;
@@ -49,9 +50,11 @@ public final class BackupShowCommand extends RepositoryCommand {
         try (var scope = openForReading().withIdentities(identity.identities())) {
             var service = services().backups(scope);
             var backup = service.find(id);
+            Optional<LineageOrigin> origin = service.restoredFrom(backup);
             // The manifest is printed even if the snapshot turns out to be unreadable.
             if (!output.format.document()) {
                 BackupView.lines(backup).forEach(terminal::data);
+                origin.map(BackupView::restoredFrom).ifPresent(terminal::data);
             }
             Optional<BackupContents> contents;
             try {
@@ -63,11 +66,12 @@ public final class BackupShowCommand extends RepositoryCommand {
                 if (!output.format.document()) {
                     throw e;
                 }
-                terminal.data(new BackupService.Details(backup, Optional.empty()), output.format);
+                terminal.data(
+                        new BackupService.Details(backup, origin, Optional.empty()), output.format);
                 throw new AfterOutputException(e);
             }
             terminal.print(
-                    new BackupService.Details(backup, contents),
+                    new BackupService.Details(backup, origin, contents),
                     output.format,
                     this::printContents);
             suggestAcceptance(scope, backup.source());

@@ -4,6 +4,7 @@ import dev.quorate.Text;
 import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.backup.capture.BackupTimes;
 import dev.quorate.backup.catalog.VerificationEvidence;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.cli.output.Table;
 import dev.quorate.manager.spec.value.MemberId;
 
@@ -212,6 +213,16 @@ public final class BackupView {
     }
 
     /// Returns a line with a label and an aligned value.
+    static String restoredFrom(LineageOrigin origin) {
+        if (origin.lineage().imported()) {
+            return field("Restored", "from a snapshot file at revision " + origin.revision());
+        }
+        return field(
+                "Restored",
+                "from cluster %s at revision %d (lineage %s)"
+                        .formatted(origin.cluster(), origin.revision(), origin.lineage()));
+    }
+
     public static String field(String label, String value) {
         return "%-10s %s".formatted(label, value);
     }

@@ -122,6 +122,11 @@ record CommandSuggester(CommandLine commandLine, Environment environment)
 
     @Override
     public boolean concerns(String cluster) {
+        Optional<String> source = SourceClusterOption.of(commandLine);
+        if (source.isPresent()) {
+            // If both have one name, a command for the target must not get the source's store.
+            return source.get().equals(cluster) && !source.equals(namedCluster());
+        }
         return namedCluster().map(cluster::equals).orElse(true);
     }
 

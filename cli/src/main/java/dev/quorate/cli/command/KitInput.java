@@ -1,5 +1,7 @@
 package dev.quorate.cli.command;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.app.kit.KitReader;
 import dev.quorate.app.kit.RecoveryKit;
 import dev.quorate.cli.option.IdentityOption;
@@ -69,7 +71,8 @@ public final class KitInput {
         }
         RecoveryKit kit = RecoveryKit.read(file);
         CommandSpec spec = command.spec;
-        supplyName(command, kit.cluster());
+        boolean ofSource = SourceClusterOption.of(spec.commandLine()).isPresent();
+        supplyName(command, ofSource ? SourceClusterOption.NAME : "-c", kit.cluster());
         mixins(spec, IdentityOption.class).forEach(option -> option.addFromKit(kit.identities()));
         if (spec.findOption("--store") == null) {
             return Optional.of(kit);
@@ -77,7 +80,9 @@ public final class KitInput {
 
         // An outdated kit must not lead a restore to an old store, or make it trust an old key.
         KitReader reader = command.services().kitReader();
-        if (!command.replacesState() && reader.isInState(kit, command.terminal())) {
+        if (ofSource
+                ? reader.hasKeyOf(kit)
+                : !command.replacesState() && reader.isInState(kit, command.terminal())) {
             return Optional.of(kit);
         }
         StoreAddress store = reader.store(kit);
@@ -97,16 +102,29 @@ public final class KitInput {
                 && !given.hasMatchedOption("--store-time");
     }
 
-    private static void supplyName(BaseCommand command, String name) {
-        OptionSpec option = command.spec.findOption("--cluster");
+    private static void supplyName(BaseCommand command, String optionName, String name) {
+        OptionSpec option = command.spec.findOption(optionName);
         if (option == null) {
             return;
         }
         String given = option.getValue();
         if (given != null && !given.equals(name)) {
-            throw command.usageError(
-                    "the recovery kit is for cluster \"%s\", but -c names \"%s\""
-                            .formatted(name, given));
+            String problem =
+                    "the recovery kit is for cluster \"%s\", but %s names \"%s\""
+                            .formatted(name, optionName, given);
+            if (optionName.equals("-c")
+                    && command.spec.commandLine().getParseResult().hasMatchedOption("--in-place")) {
+                throw ErrorCode.USAGE.error(
+                        problem,
+                        Remedy.check("pass the kit of cluster " + given)
+                                .or(
+                                        Remedy.repeat()
+                                                .with("--from-cluster", name)
+                                                .comment(
+                                                        "if %s is to get the data of %s"
+                                                                .formatted(given, name))));
+            }
+            throw command.usageError(problem);
         }
         option.setValue(name);
     }

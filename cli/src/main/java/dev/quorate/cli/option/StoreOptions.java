@@ -126,7 +126,8 @@ public final class StoreOptions {
         if (address.isEmpty()
                 && time.isPresent()
                 && commandLine.getCommand() instanceof Configured configured) {
-            var cluster = command.findOption("--cluster");
+            var source = commandLine.getParseResult().matchedOption("--from-cluster");
+            var cluster = source != null ? source : command.findOption("--cluster");
             address =
                     Optional.of(
                             configured.configuredStore(

@@ -105,7 +105,8 @@ final class InPlaceFlow extends InPlaceOptions {
     private static List<String> dataLoss(InPlacePlan plan) {
         var losses = new ArrayList<String>();
         plan.discards().ifPresent(lost -> losses.add(lost.description()));
-        plan.restore().ifPresent(restore -> losses.add("so far: " + RestoreView.loss(restore)));
+        String label = plan.fromCluster().map("of cluster %s: "::formatted).orElse("so far: ");
+        plan.restore().ifPresent(restore -> losses.add(label + RestoreView.loss(restore)));
         losses.addAll(plan.sourceLacks());
         if (losses.isEmpty()) {
             losses.add(
@@ -133,6 +134,8 @@ final class InPlaceFlow extends InPlaceOptions {
 
     private static List<String> lines(InPlacePlan plan) {
         var lines = new ArrayList<>(dataLoss(plan));
+        plan.fromCluster()
+                .ifPresent(name -> lines.add(field("Source", "the backups of cluster " + name)));
         if (!plan.sources().isEmpty()) {
             lines.add("");
             var table = new Table("SOURCE", "LOCATION", "REVISION", "VERDICT", "NOTE");

@@ -5,6 +5,7 @@ import dev.quorate.app.cluster.Timeouts;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.recovery.InPlaceService;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.cli.command.SourceClusterOption;
 import dev.quorate.cli.command.Terminal;
 import dev.quorate.cli.option.ChangeOptions;
 import dev.quorate.cli.option.ClusterOption;
@@ -15,6 +16,7 @@ import dev.quorate.cli.option.OverrideOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.jspecify.annotations.Nullable;
 
@@ -59,10 +61,16 @@ class InPlaceOptions {
             Terminal terminal,
             CommandLine commandLine)
             throws IOException, InterruptedException {
+        Optional<StoreAddress> address = store.address(commandLine);
+        // Without another store, the cluster's own name means its own backups.
+        Optional<String> fromCluster =
+                SourceClusterOption.of(commandLine)
+                        .filter(name -> address.isPresent() || !name.equals(cluster.name()));
         return service.open(
                 cluster,
                 new InPlacePlanner.Options(
-                        store.address(commandLine),
+                        fromCluster,
+                        address,
                         identity.identities(),
                         trust.fingerprints(),
                         history.choice(),

@@ -177,6 +177,7 @@ final class RestoreOptions {
                                 "--in-place",
                                 "--dry-run",
                                 "--confirm",
+                                "--from-cluster",
                                 "--files-at",
                                 "--accept-file",
                                 "--override",

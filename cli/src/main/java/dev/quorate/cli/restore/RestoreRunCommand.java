@@ -41,6 +41,8 @@ import java.util.Optional;
         footer = {
             "  quorate restore run -c prod --latest --as prod-new -f prod-new.yaml",
             "  quorate restore run -c prod --to-time now-15m --in-place --confirm prod",
+            "  quorate restore run -c new --latest --in-place --from-cluster old --recovery-kit"
+                    + " old.kit",
             "  quorate restore run --from-file snapshot.db --to-file restored.db"
         })
 @OverrideOptions.Checks({

@@ -7,6 +7,7 @@ import dev.quorate.app.recovery.InPlacePlan;
 import dev.quorate.app.recovery.InPlacePlanner;
 import dev.quorate.app.restore.ManualRestore;
 import dev.quorate.cli.command.BaseCommand;
+import dev.quorate.cli.command.SourceClusterOption;
 import dev.quorate.cli.option.DiskReserveOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.manager.control.AdoptedCluster;
@@ -35,7 +36,7 @@ abstract class TargetCommand extends BaseCommand {
                     "--ca",
                     "--inspect");
     static final List<String> ONLY_IN_PLACE =
-            List.of("--files-at", "--accept-file", "--override", "--reason");
+            List.of("--from-cluster", "--files-at", "--accept-file", "--override", "--reason");
 
     @Mixin RestoreOptions restore;
 
@@ -45,6 +46,8 @@ abstract class TargetCommand extends BaseCommand {
                     "Replace the data of the cluster itself. It keeps its name, endpoints, CAs and"
                             + " backup repository.")
     boolean inPlace;
+
+    @Mixin private SourceClusterOption source;
 
     @Mixin DiskReserveOption reserve;
 
@@ -69,15 +72,18 @@ abstract class TargetCommand extends BaseCommand {
         CommandLine commandLine = spec.commandLine();
         Instant now = services().clock().instant();
         RestoreTarget target = restore.target(now, commandLine);
+        if (target instanceof RestoreTarget.File && source.name().isPresent()) {
+            throw usageError("--from-cluster cannot be used with --from-file");
+        }
         try (var cluster = clusters().open(options.option.required())) {
-            Remedy run =
-                    RestoreOptions.runCommand(
-                            RestoreOptions.repeated(commandLine, cluster.name(), target));
+            Remedy run = restoreCommand(cluster.name(), target);
+            // The owner's procedure begins with a snapshot file, for which -c names the source.
+            Remedy toFile = restoreCommand(source.name().orElse(cluster.name()), target);
             Optional<ManualRestore> manual =
                     switch (cluster) {
                         case ManagedCluster _ -> Optional.empty();
                         case AdoptedCluster adopted ->
-                                ManualRestore.of(adopted, services().machine(), run, now);
+                                ManualRestore.of(adopted, services().machine(), toFile, now);
                     };
             if (manual.isPresent()) {
                 throw printed(manual.get(), options.output);
@@ -95,11 +101,17 @@ abstract class TargetCommand extends BaseCommand {
                 if (refused.code() == ErrorCode.UNIT_UNSUPPORTED
                         && refused.changedNothing()
                         && cluster instanceof AdoptedCluster adopted) {
-                    throw printed(ManualRestore.after(refused, adopted, run, now), options.output);
+                    throw printed(
+                            ManualRestore.after(refused, adopted, toFile, now), options.output);
                 }
                 throw refused;
             }
         }
+    }
+
+    private Remedy restoreCommand(String cluster, RestoreTarget target) {
+        return RestoreOptions.runCommand(
+                RestoreOptions.repeated(spec.commandLine(), cluster, target));
     }
 
     /// Prints the owner's procedure for an adopted cluster that Quorate cannot restore in place.

@@ -21,8 +21,11 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.Gap;
+import dev.quorate.backup.catalog.LineageManifest;
+import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RetentionHold;
+import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.history.Branches;
 import dev.quorate.backup.history.CurrentLineage;
@@ -78,7 +81,12 @@ public final class BackupService {
             BackupTimes times) {}
 
     /// A backup with its contents, which are empty if the snapshot was not read.
-    public record Details(@JsonUnwrapped BackupInfo backup, Optional<BackupContents> contents) {}
+    ///
+    /// @param restoredFrom see [#restoredFrom]
+    public record Details(
+            @JsonUnwrapped BackupInfo backup,
+            Optional<LineageOrigin> restoredFrom,
+            Optional<BackupContents> contents) {}
 
     /// A snapshot file that was written.
     public record Exported(
@@ -206,6 +214,17 @@ public final class BackupService {
     /// Returns the backup with this ID or ID prefix.
     public BackupInfo find(String id) throws IOException {
         return BackupInfo.of(scope.find(id), scope);
+    }
+
+    /// Returns the point whose restore began the history of a backup, if one did. It may belong to
+    /// another cluster.
+    public Optional<LineageOrigin> restoredFrom(BackupInfo backup) throws IOException {
+        if (scope.signer().isEmpty()) {
+            return Optional.empty();
+        }
+        Lineages lineages = scope.repository().lineages(scope.requireSigner());
+        return lineages.manifest(lineages.ancestry(backup.lineage()).getLast())
+                .flatMap(LineageManifest::origin);
     }
 
     /// Downloads a backup to scratch space and summarizes its keys.

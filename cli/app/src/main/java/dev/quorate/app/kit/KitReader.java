@@ -53,10 +53,8 @@ public final class KitReader {
             return false;
         }
 
-        for (var key : state.get().openPki().signer().verifyingKey().andPredecessors()) {
-            if (key.fingerprint().equals(kit.fingerprint())) {
-                return true;
-            }
+        if (hasKeyOf(kit)) {
+            return true;
         }
         throw ErrorCode.CLUSTER_EXISTS.error(
                 "cluster \"%s\" in %s never had the signing key of the recovery kit: it is another cluster, or this state is older than the kit"
@@ -68,6 +66,14 @@ public final class KitReader {
                                 Subcommand.DR_RECOVER_MANAGER
                                         .with("--recovery-kit", "FILE")
                                         .comment("if this state is outdated")));
+    }
+
+    /// Like [#isInState], but returns false if the state's cluster of that name is another one.
+    public boolean hasKeyOf(RecoveryKit kit) throws IOException {
+        Optional<StoredClusterState> state = clusters.managerState().cluster(kit.cluster());
+        return state.isPresent()
+                && state.get().openPki().signer().verifyingKey().andPredecessors().stream()
+                        .anyMatch(key -> key.fingerprint().equals(kit.fingerprint()));
     }
 
     /// Returns why the kit does not recover the next backup of its cluster, as a clause, or empty

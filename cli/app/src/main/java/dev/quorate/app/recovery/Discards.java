@@ -1,10 +1,17 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.Text;
+import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.etcd.Endpoint;
+import dev.quorate.manager.etcd.EtcdException;
+import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.rebuild.RevisionBump;
 
+import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /// The acknowledged writes that a replacement removes from the cluster.
@@ -17,6 +24,38 @@ public record Discards(Optional<Long> revisions, String description) {
                 request.kind() == Request.Kind.UNDO
                         ? "every write since the last restore"
                         : "every write after revision " + revision);
+    }
+
+    /// Describes the loss for data that does not continue the cluster's own.
+    static Discards everything(String cluster) {
+        return new Discards(Optional.empty(), "all present data of cluster " + cluster);
+    }
+
+    /// Like [#everything(String)], with the size of that data, by which an operator tells a fresh
+    /// installation from a cluster that is in use.
+    static Discards everything(Cluster cluster, ClusterView view)
+            throws IOException, InterruptedException {
+        return new Discards(
+                Optional.empty(),
+                "%s: %s".formatted(everything(cluster.name()).description(), size(cluster, view)));
+    }
+
+    private static String size(Cluster cluster, ClusterView view)
+            throws IOException, InterruptedException {
+        if (!QuorumStarter.hasQuorum(view)) {
+            return "its size is unknown, because it has no quorum";
+        }
+        List<Endpoint> serving =
+                view.voters().stream()
+                        .filter(MemberView::healthy)
+                        .map(MemberView::endpoint)
+                        .toList();
+        try {
+            long keys = cluster.etcd().countKeys(serving, view.revision(), Cluster.PROBE_TIMEOUT);
+            return "%s at revision %d".formatted(Text.count(keys, "key"), view.revision());
+        } catch (EtcdException _) {
+            return "an unknown number of keys at revision " + view.revision();
+        }
     }
 
     /// Returns empty for a quorum recovery that has every known revision.

@@ -224,7 +224,7 @@ public final class InPlaceDrivers {
             throws IOException, InterruptedException {
         ControlPlaneRebuild.Catalog catalog =
                 () -> {
-                    try (var scope = options.openBackups(repositories, cluster.name())) {
+                    try (var scope = options.openSource(repositories, cluster.name())) {
                         return scope.repository().controlPlaneFiles().list(scope.requireSigner());
                     }
                 };

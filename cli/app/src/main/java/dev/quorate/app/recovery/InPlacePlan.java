@@ -11,6 +11,7 @@ import java.util.Optional;
 
 /// Describes an in-place restore before anything is changed.
 ///
+/// @param fromCluster the other cluster whose backups are restored
 /// @param resumed whether it continues an interrupted restore
 /// @param sources the sources that were compared; empty if the operator named a target
 /// @param source the name of the selected one
@@ -24,6 +25,7 @@ import java.util.Optional;
 /// @param planning the time since the command began
 public record InPlacePlan(
         String cluster,
+        Optional<String> fromCluster,
         boolean resumed,
         List<RecoverySource> sources,
         Optional<String> source,

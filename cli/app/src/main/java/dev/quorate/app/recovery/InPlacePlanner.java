@@ -40,6 +40,7 @@ import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
+import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.ClusterRecord;
@@ -106,6 +107,8 @@ public final class InPlacePlanner implements Closeable {
 
     /// The options that all three commands share.
     ///
+    /// @param fromCluster the other cluster whose backups a restore reads. The store, the
+    ///   identities, the fingerprints and the history choice are then for that cluster.
     /// @param store overrides the store to restore from
     /// @param trust the fingerprints to trust in place of the cluster's key
     /// @param files the saved files that empty kubeadm nodes get
@@ -115,6 +118,7 @@ public final class InPlacePlanner implements Closeable {
     /// @param resumeCommand that line without its override. A restore that starts over must repeat
     ///   the check, because other hosts may be unreachable by then.
     public record Options(
+            Optional<String> fromCluster,
             Optional<StoreAddress> store,
             AgeIdentities identities,
             List<String> trust,
@@ -126,11 +130,33 @@ public final class InPlacePlanner implements Closeable {
             String resumeCommand,
             Caller caller,
             Timeouts timeouts) {
+        /// Returns the store with the cluster's own backups.
         StoreChoice storeChoice() {
+            return fromCluster.isPresent() ? StoreChoice.CONFIGURED : givenStore();
+        }
+
+        private StoreChoice givenStore() {
             return store.map(StoreChoice::of).orElse(StoreChoice.CONFIGURED);
         }
 
+        /// Opens the backups that a restore of this cluster reads.
+        BackupScope openSource(Repositories repositories, String name) throws IOException {
+            if (fromCluster.isEmpty()) {
+                return openBackups(repositories, name);
+            }
+            // A cluster of that name in the state may be yet another one, such as the target.
+            BackupScope scope =
+                    store.isPresent() && !trust.isEmpty()
+                            ? repositories.openWithoutState(fromCluster.get(), givenStore())
+                            : repositories.openForReading(fromCluster.get(), givenStore());
+            return scope.withIdentities(identities).choosing(history).trusting(trust);
+        }
+
+        /// Opens the cluster's own backups.
         BackupScope openBackups(Repositories repositories, String name) throws IOException {
+            if (fromCluster.isPresent()) {
+                return repositories.openForReading(name, StoreChoice.CONFIGURED);
+            }
             return repositories
                     .openForReading(name, storeChoice())
                     .withIdentities(identities)
@@ -296,8 +322,10 @@ public final class InPlacePlanner implements Closeable {
 
     /// Plans `restore run --in-place`.
     public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
+        String from = cluster.options().fromCluster().map(" of "::concat).orElse("");
         Request request =
-                cluster.request(Request.Kind.RESTORE, target.kind() + " " + target.requested());
+                cluster.request(
+                        Request.Kind.RESTORE, target.kind() + " " + target.requested() + from);
         DataReport report = report();
         if (resumes(request, report)) {
             return resumption(report);
@@ -508,11 +536,14 @@ public final class InPlacePlanner implements Closeable {
                                 Text.time(last.at()),
                                 installs ? "" : " The restored members keep their data."));
         Optional<Discards> discards = Optional.empty();
-        if (installs) {
+        if (installs && cluster.options().fromCluster().isPresent()) {
+            discards = Optional.of(Discards.everything(record.name()));
+        } else if (installs) {
             discards = Optional.of(Discards.unknown(last.request(), last.revision()));
         }
         return new InPlacePlan(
                 record.name(),
+                cluster.options().fromCluster(),
                 true,
                 List.of(),
                 Optional.empty(),
@@ -543,6 +574,7 @@ public final class InPlacePlanner implements Closeable {
                         ? placed
                         : cluster.layout(version, registry, view);
         var notes = new ArrayList<>(choice.notes(cluster.handle()));
+        notes.addAll(notesOnOtherCluster(source));
         notes.addAll(layout.notes());
         v2Check().unchecked().ifPresent(notes::add);
         notes.addAll(cluster.specChanges(version, installer));
@@ -573,6 +605,7 @@ public final class InPlacePlanner implements Closeable {
 
         return new InPlacePlan(
                 record.name(),
+                cluster.options().fromCluster(),
                 false,
                 choice.sources(),
                 choice.selected().map(usable -> usable.source().name()),
@@ -590,8 +623,42 @@ public final class InPlacePlanner implements Closeable {
                 Optional.of(work));
     }
 
+    private List<String> notesOnOtherCluster(RestoreService.Plan source) throws IOException {
+        if (cluster.options().fromCluster().isEmpty()) {
+            return List.of();
+        }
+        String other = cluster.options().fromCluster().get();
+        String name = cluster.handle().name();
+        var notes = new ArrayList<String>();
+        if (source.sources().clusterResponds()) {
+            notes.add(
+                    "Cluster %s is still running. Stop it before clients use %s, or two of them can hold the same lock."
+                            .formatted(other, name));
+        }
+        if (!exposure(source).isEmpty()) {
+            notes.add(
+                    "The backups of %s are encrypted, but %s would back up the same data in plain text. To prevent that, first run: %s"
+                            .formatted(
+                                    other,
+                                    name,
+                                    Subcommand.CLUSTER_APPLY
+                                            .on(name)
+                                            .with("--recovery-kit", name + "-new.kit")
+                                            .text()));
+        }
+        return notes;
+    }
+
+    /// Returns the loss of encryption for another cluster's data, if there is one.
+    List<SpecDiff.Change> exposure(RestoreService.Plan source) throws IOException {
+        if (cluster.options().fromCluster().isEmpty()) {
+            return List.of();
+        }
+        return source.exposureTo(cluster.handle().state().settings().recipients(cluster.spec()));
+    }
+
     private Work work(Request request, SelectedData data, InPlaceDriver.Layout layout)
-            throws IOException {
+            throws IOException, InterruptedException {
         RestorePlan restore = restorePlan(data.source());
         long revision = restore.point().revision();
         long served = ((RevisionBump.To) restore.options().bump()).served();
@@ -599,14 +666,25 @@ public final class InPlacePlanner implements Closeable {
         var order =
                 new DataReplacement.Order(
                         request, command, layout, data.origin(), revision, served);
-        Optional<Discards> discards =
-                Discards.of(
-                        cluster.record(),
-                        request,
-                        revision,
-                        reachedRevision(),
-                        QuorumStarter.hasQuorum(view));
-        return new Work(order, data.source(), data.choice(), discards, v2Check().loss(request));
+        return new Work(
+                order,
+                data.source(),
+                data.choice(),
+                discards(request, revision),
+                v2Check().loss(request));
+    }
+
+    private Optional<Discards> discards(Request request, long revision)
+            throws IOException, InterruptedException {
+        if (cluster.options().fromCluster().isPresent()) {
+            return Optional.of(Discards.everything(cluster.handle(), view));
+        }
+        return Discards.of(
+                cluster.record(),
+                request,
+                revision,
+                reachedRevision(),
+                QuorumStarter.hasQuorum(view));
     }
 
     /// Returns the highest revision that the old members are known to have reached.

@@ -59,6 +59,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -148,12 +149,18 @@ public final class InPlaceRun {
         cluster.rebuild().ifPresent(ControlPlaneRebuild::requireConsent);
     }
 
-    /// Returns what the spec file of the restore weakens, if it has one.
+    /// Returns what the restore weakens: through its spec file, or because another cluster's
+    /// encrypted data is backed up in plain text from now on.
     public List<SpecDiff.Change> weakenings(InPlacePlan plan) throws IOException {
-        if (plan.resumed() || cluster.options().specFile().isEmpty()) {
+        if (plan.work().isEmpty()) {
             return List.of();
         }
-        return handle.state().settings().weakenings(cluster.spec());
+        var found = new ArrayList<SpecDiff.Change>();
+        if (cluster.options().specFile().isPresent()) {
+            found.addAll(handle.state().settings().weakenings(cluster.spec()));
+        }
+        found.addAll(planner.exposure(plan.work().get().source()));
+        return SpecDiff.oncePerField(found);
     }
 
     /// Runs the restore, or resumes it.

@@ -110,6 +110,7 @@ public final class InPlaceService {
         var options =
                 new Options(
                         Optional.empty(),
+                        Optional.empty(),
                         AgeIdentities.NONE,
                         List.of(),
                         HistoryChoice.NONE,

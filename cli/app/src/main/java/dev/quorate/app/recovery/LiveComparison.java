@@ -32,6 +32,9 @@ record LiveComparison(InPlaceCluster cluster, InPlacePlan plan, Optional<Recorde
 
     /// Returns the restore of the plan, if that has assumed that the cluster continues its backups.
     private Optional<RestorePreview.Reachable> assumed() {
+        if (plan.fromCluster().isPresent()) {
+            return Optional.empty();
+        }
         return plan.restore().filter(preview -> preview.lost().revisionCompared());
     }
 

@@ -58,7 +58,7 @@ public final class SourcePlanner {
             resources.push(staged::close);
             service = restores.apply(staged.scope());
         } else {
-            var scope = options.openBackups(repositories, name);
+            var scope = options.openSource(repositories, name);
             resources.push(scope::close);
             service = restores.apply(scope);
         }

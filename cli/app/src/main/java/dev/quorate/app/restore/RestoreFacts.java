@@ -227,6 +227,11 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                 RelatedClusters.of(scope.managerState(), scope.name()).highestRevision());
     }
 
+    /// Returns whether the backups are of a cluster in the state that has a running member.
+    public boolean clusterResponds() {
+        return live.isPresent();
+    }
+
     /// Like [#highestRevision], but without the records of this manager.
     long highestStoredOrLive() {
         return Math.max(highestStored, live.map(LiveRevision::revision).orElse(0L));

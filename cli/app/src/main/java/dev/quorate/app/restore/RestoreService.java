@@ -45,6 +45,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -85,6 +86,23 @@ public final class RestoreService {
     ///
     /// @param resumed whether an interrupted restore has already run steps with this spec
     public record Plan(RestorePreview.Reachable preview, RestoreFacts sources, boolean resumed) {
+        /// Returns the weakening if this data is encrypted, and its new cluster's backups are not.
+        ///
+        /// @param recipients those of the new cluster's backups
+        public List<SpecDiff.Change> exposureTo(List<String> recipients) {
+            var earlier = new LinkedHashSet<String>();
+            preview.inputs()
+                    .plan()
+                    .base()
+                    .encryption()
+                    .ifPresent(age -> earlier.addAll(age.recipients()));
+            preview.inputs().source().ifPresent(spec -> earlier.addAll(spec.backup().recipients()));
+            if (earlier.isEmpty() || !recipients.isEmpty()) {
+                return List.of();
+            }
+            return List.of(SpecDiff.endOfEncryption(earlier));
+        }
+
         PhaseTimes times(PhaseClock run) {
             return PhaseTimes.of(preview.estimate().phases().plan(), run.phases(), Duration.ZERO);
         }
@@ -202,6 +220,7 @@ public final class RestoreService {
             throws IOException, InterruptedException {
         var sources =
                 request.destination() instanceof RestoreRequest.InPlace inPlace
+                                && inPlace.name().equals(scope.name())
                         ? RestoreFacts.of(scope, request.target(), inPlace.view(), clock, progress)
                         : RestoreFacts.of(scope, request.target(), clock, progress);
         return switch (request.destination()) {
@@ -375,13 +394,16 @@ public final class RestoreService {
         };
     }
 
-    /// Returns what a new cluster weakens if it continues the repository of its predecessor, whose
-    /// backups it then prunes.
+    /// Returns what a new cluster weakens. Under its predecessor's name, it continues that
+    /// repository and prunes its backups. Under another name, only the encryption counts.
     public List<SpecDiff.Change> weakenings(Plan planned) throws IOException {
         Optional<ManagedSpec> spec = planned.preview().inputs().spec();
         Optional<VerifyingKey> key = scope.trustedKey();
-        if (spec.isEmpty() || key.isEmpty() || !spec.get().name().equals(scope.name())) {
+        if (spec.isEmpty() || key.isEmpty()) {
             return List.of();
+        }
+        if (!spec.get().name().equals(scope.name())) {
+            return planned.exposureTo(spec.get().backup().recipients());
         }
 
         var found = new ArrayList<SpecDiff.Change>();

@@ -20,6 +20,7 @@ import dev.quorate.manager.spec.yaml.YamlNode.Sequence;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -174,6 +175,16 @@ public final class SpecDiff {
                 .filter(change -> widened.getOrDefault(change.field(), false))
                 .map(change -> new Change(change.field(), change.before(), change.after(), true))
                 .toList();
+    }
+
+    /// Returns the change with which data that was encrypted for these recipients is backed up in
+    /// plain text.
+    public static Change endOfEncryption(Collection<String> recipients) {
+        return new Change(
+                "backup.encryption.recipients",
+                Optional.of(String.join(", ", recipients)),
+                Optional.empty(),
+                true);
     }
 
     /// Returns whether the policies differ in more than the address of the primary store.
