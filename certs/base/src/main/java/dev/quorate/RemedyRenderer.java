@@ -217,7 +217,8 @@ public record RemedyRenderer(
         ///
         /// @param offered whether the remedy names a kit already
         List<RemedyStep> steps(RemedyStep step, boolean offered) {
-            if (running.recoveryKit().isPresent()) {
+            if (running.recoveryKit().isPresent()
+                    && step.cluster().map(running::concerns).orElse(true)) {
                 return List.of(withGivenKit(step, running.recoveryKit().get()));
             }
             if (offered || !asksForPartOfKit(step)) {
@@ -259,8 +260,7 @@ public record RemedyRenderer(
                 return step.withText(
                         step.text().replace(ShellText.arguments(KIT), ShellText.arguments(given)));
             }
-            if (step.kind() != Kind.QUORATE
-                    || !step.cluster().map(running::concerns).orElse(true)) {
+            if (step.kind() != Kind.QUORATE) {
                 return step;
             }
 

@@ -9,12 +9,15 @@ import dev.quorate.app.adoption.AdoptionPlanner;
 import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.DeployedCluster;
+import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.app.adoption.RegistrationService;
 import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.cli.command.ChangeCommand;
 import dev.quorate.cli.command.KitWriterOption;
+import dev.quorate.cli.host.HostKeyPrompt;
 import dev.quorate.cli.option.ClusterArgument;
 import dev.quorate.cli.option.ConnectionOptions;
 import dev.quorate.cli.option.EscrowOption;
@@ -303,7 +306,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
         var nodes = new NodeDiscovery(clusters(), baseline);
         var resolved =
                 connection.resolve(
-                        connection.discover(nodes, spec.commandLine()),
+                        discover(nodes),
                         environment().variables(),
                         baseline.connection(),
                         service.passwordFile(name));
@@ -341,6 +344,24 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             throw refused.code() == ErrorCode.STORE_OF_ANOTHER_CLUSTER && fingerprints.isEmpty()
                     ? refused.withRemedy(refused.remedy().then(takeover))
                     : refused;
+        }
+    }
+
+    /// Runs the discovery, and asks about unknown host keys if someone can compare them. A script
+    /// runs `host trust` first, so that `--yes` never trusts a host in passing.
+    private Optional<EtcdDiscovery.Found> discover(NodeDiscovery nodes)
+            throws IOException, InterruptedException {
+        try {
+            return connection.discover(nodes, spec.commandLine());
+        } catch (OperatorException failed) {
+            if (failed.code() != ErrorCode.SSH_HOST_KEY_UNKNOWN
+                    || change.dryRun
+                    || !terminal().wouldAsk(change)) {
+                throw failed;
+            }
+            HostTrust hosts = HostTrust.of(clusters(), connection.sshTargets(spec.commandLine()));
+            new HostKeyPrompt(terminal(), change, hosts).trustUnknownKeys();
+            return connection.discover(nodes, spec.commandLine());
         }
     }
 

@@ -250,6 +250,11 @@ public final class Terminal implements ProgressListener {
         }
     }
 
+    /// Returns whether [#confirm] would ask a person.
+    public boolean wouldAsk(ConfirmOptions options) {
+        return !options.yes && !options.noInput && environment.terminal();
+    }
+
     /// Asks the user to type the cluster name before a destructive change.
     ///
     /// @param given the value of `--confirm`, or null

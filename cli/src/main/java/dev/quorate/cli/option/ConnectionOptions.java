@@ -4,6 +4,7 @@ import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.manager.spec.ExternalSpec;
+import dev.quorate.manager.spec.SshTarget;
 
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +66,10 @@ public final class ConnectionOptions {
                     "File whose first line is the user's password. Default: the password in"
                             + " ETCDCTL_PASSWORD.")
     private @Nullable Path passwordFile;
+
+    public List<SshTarget> sshTargets(CommandLine commandLine) {
+        return ssh.targets(commandLine);
+    }
 
     /// Runs the discovery that the options ask for.
     public Optional<EtcdDiscovery.Found> discover(NodeDiscovery nodes, CommandLine commandLine)

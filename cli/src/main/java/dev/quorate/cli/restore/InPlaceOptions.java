@@ -62,10 +62,11 @@ class InPlaceOptions {
             CommandLine commandLine)
             throws IOException, InterruptedException {
         Optional<StoreAddress> address = store.address(commandLine);
-        // Without another store, the cluster's own name means its own backups.
+        // Without another store and key, the cluster's own name means its own backups.
+        boolean otherRepository = address.isPresent() && !trust.fingerprints().isEmpty();
         Optional<String> fromCluster =
                 SourceClusterOption.of(commandLine)
-                        .filter(name -> address.isPresent() || !name.equals(cluster.name()));
+                        .filter(name -> otherRepository || !name.equals(cluster.name()));
         return service.open(
                 cluster,
                 new InPlacePlanner.Options(

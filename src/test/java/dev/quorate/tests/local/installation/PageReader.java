@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// Types the commands of a [Guide] about the cluster `prod` on a terminal, and confirms each
-/// prompt. The test's log gets the transcript, from which the pages take their output.
+/// Types the commands of a [Guide] about the clusters `prod` and `new` on a terminal, and confirms
+/// each prompt. The test's log gets the transcript, from which the pages take their output.
 public final class PageReader {
     private static final Pattern ASKS_FOR_THE_NAME = Pattern.compile("--in-place|recover-quorum");
 
@@ -67,7 +67,10 @@ public final class PageReader {
     }
 
     private CommandRun type(String command) {
-        String answer = ASKS_FOR_THE_NAME.matcher(command).find() ? "prod" : "y";
+        String answer = "y";
+        if (ASKS_FOR_THE_NAME.matcher(command).find()) {
+            answer = command.contains("-c new ") ? "new" : "prod";
+        }
         CommandRun run = shell.apply(exports + Guide.onTerminal(command, answer));
         System.out.println(run.out());
         return run;

@@ -134,7 +134,9 @@ class OtherClusterIT {
                         .expect(0);
 
         assertThat(etcdctl(fresh, "get --from-key a").lines()).containsExactly("config", "old");
-        assertThat(restored.err()).doesNotContain("weakens", "plain text", kit.toString());
+        assertThat(restored.err())
+                .contains("restore undo -c prod --recovery-kit FILE")
+                .doesNotContain("weakens", "plain text", kit.toString());
     }
 
     @Test
@@ -142,6 +144,7 @@ class OtherClusterIT {
         CreatedCluster old = create(first, "old", "");
         create(first, "new", "");
         run(first, "backup now -c old").expect(0);
+        run(first, "backup now -c new").expect(0);
         etcdctl(old, "put config late");
 
         String restore = "restore run -c new --latest --in-place --dry-run --from-cluster ";
