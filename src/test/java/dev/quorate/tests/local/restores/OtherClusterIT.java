@@ -154,7 +154,7 @@ class OtherClusterIT {
                         "Cluster old is still running");
         assertThat(run(first, restore + "new").expect(0).err())
                 .contains("every write after revision 1");
-        run(first, restore + "other").expectRefusal(9, "\"other\" not found");
+        run(first, restore + "other").expectRefusal(5, "\"other\" not found");
         run(first, "restore plan -c new --latest --from-cluster old")
                 .expectRefusal(2, "requires --in-place");
     }
