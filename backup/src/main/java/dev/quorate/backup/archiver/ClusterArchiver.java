@@ -3,6 +3,7 @@ package dev.quorate.backup.archiver;
 import dev.quorate.Clock;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.capture.SourceSelector;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.encryption.AgeRecipients;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
@@ -144,6 +145,11 @@ public final class ClusterArchiver implements AutoCloseable {
             var captured = capture.forArchiver(findings).run(lock, context.storeAddress());
             for (var warning : captured.warnings()) {
                 LOG.atWarn().addKeyValue("cluster", cluster.name()).log("{}: {}", what, warning);
+            }
+            for (Suspicion suspicion : captured.manifest().suspicions()) {
+                LOG.atWarn()
+                        .addKeyValue("cluster", cluster.name())
+                        .log("{} is suspect: {}", what, suspicion);
             }
             return BaseSnapshots.Base.of(captured.manifest());
         }

@@ -483,14 +483,18 @@ public final class SnapshotBackup {
             writeClusterManifest(manifest.lineage(), attempt);
         }
 
-        // Status must report a fork or a mismatch without a daemon too.
+        // Status must report a fork, a mismatch or a lost history without a daemon too.
         boolean forked =
                 continuity.opensLineage()
                         || attempt.minority()
                         || lineages.manifests().stream()
                                 .anyMatch(lineage -> lineage.fork().isPresent());
-        if ((forked || stored.mismatch().isPresent())
-                && !attempt.history().situation().watched()
+        boolean found =
+                (forked || stored.mismatch().isPresent())
+                        && !attempt.history().situation().watched();
+        boolean reportedLost =
+                HistoryLedger.findings(cluster.state()).flatMap(HistoryFindings::lost).isPresent();
+        if ((found || manifest.lostHistory() != reportedLost)
                 && attempt.store().equals(cluster.backupStore())) {
             Instant listedAt = clock.instant();
             attempt.ledger()

@@ -20,14 +20,14 @@ import java.util.Optional;
 ///   overall and the newest of each level
 /// @param held whether a hold exempts the backup from retention
 /// @param complete whether the data object exists with the signed size, intact or not
-/// @param keyCountAccepted whether the manifest's key has signed a [Suspicion.Acceptance]
+/// @param accepted whether the manifest's key has signed a [Suspicion.Acceptance]
 public record Backup(
         Manifest manifest,
         SignatureStatus signatureStatus,
         List<VerificationRecord> verifications,
         boolean held,
         boolean complete,
-        boolean keyCountAccepted) {
+        boolean accepted) {
     /// The problem reported after a HashKV mismatch, until a later HashKV verification succeeds.
     public static final String HASH_MISMATCH =
             "HashKV did not match the cluster's members; only a successful verification with"
@@ -50,7 +50,7 @@ public record Backup(
 
     /// Returns this backup as if its data object existed.
     public Backup assumingComplete() {
-        return new Backup(manifest, signatureStatus, verifications, held, true, keyCountAccepted);
+        return new Backup(manifest, signatureStatus, verifications, held, true, accepted);
     }
 
     public BackupId id() {
@@ -146,10 +146,10 @@ public record Backup(
         return lastVerification().map(VerificationRecord::at).orElse(manifest.verifiedAt());
     }
 
-    /// Returns the manifest's suspicions, except a key count that an operator has accepted.
+    /// Returns the manifest's suspicions, except those that an operator has accepted.
     public List<Suspicion> suspicions() {
         return manifest.suspicions().stream()
-                .filter(suspicion -> suspicion.disputes() || !keyCountAccepted)
+                .filter(suspicion -> suspicion.disputes() || !accepted)
                 .toList();
     }
 
@@ -157,19 +157,25 @@ public record Backup(
         return !suspicions().isEmpty();
     }
 
-    /// Returns whether the backup is suspect, and accepting its key count would end that.
-    public boolean suspectOnlyByKeyCount() {
+    /// Returns whether the backup is suspect, and an acceptance would end that.
+    public boolean awaitsAcceptance() {
         return suspect() && suspicions().stream().noneMatch(Suspicion::disputes);
     }
 
-    /// Returns the command that accepts the key count, or no step if that would not help.
-    public Remedy acceptKeyCount() {
-        return suspect() ? manifest.acceptKeyCount() : Remedy.NONE;
+    /// Returns whether the backup is of a cluster that has lost its history, and no operator has
+    /// accepted that.
+    public boolean lostHistory() {
+        return !accepted && manifest.lostHistory();
+    }
+
+    /// Returns the command that accepts the backup, or no step if that would not help.
+    public Remedy acceptLoss() {
+        return suspect() ? manifest.acceptLoss() : Remedy.NONE;
     }
 
     /// Returns whether the backup may be the base of a revision or a time that an operator names:
-    /// it is verified, not imported, signed by the trusted key, and at most its key count is
-    /// suspect.
+    /// it is verified, not imported, signed by the trusted key, and an operator can accept any
+    /// suspicion.
     public boolean canBeBase(VerifyingKey trusted) {
         return signatureStatus.isSignedBy(trusted)
                 && level().verified()

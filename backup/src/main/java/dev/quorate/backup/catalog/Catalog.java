@@ -131,7 +131,24 @@ public record Catalog(
                 .max(Comparator.comparing(Backup::id));
     }
 
-    /// Returns the newest backup if only its key count keeps it from being selected.
+    /// Returns whether a lineage has the data of a cluster that has lost its history, and no backup
+    /// that may be selected.
+    public boolean isLost(LineageId lineage, VerifyingKey trusted) {
+        List<Backup> own =
+                backups.stream()
+                        .filter(backup -> backup.lineage().equals(lineage))
+                        .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
+                        .toList();
+        return own.stream().anyMatch(Backup::lostHistory)
+                && own.stream().noneMatch(backup -> backup.selectable(trusted));
+    }
+
+    /// Returns the newest backup if its lineage [#isLost].
+    public Optional<Backup> afterLostHistory(VerifyingKey trusted) {
+        return newest(trusted).filter(backup -> isLost(backup.lineage(), trusted));
+    }
+
+    /// Returns the newest backup if only the lack of an acceptance keeps it from being selected.
     public Optional<Backup> awaitingAcceptance(VerifyingKey trusted) {
         return backups.stream()
                 .filter(backup -> backup.canBeBase(trusted))

@@ -128,16 +128,25 @@ public record Manifest(
     }
 
     /// Returns whether the snapshot was suspect when it was taken. For a listed backup, ask
-    /// [Backup#suspect], because an operator may have accepted its key count since.
+    /// [Backup#suspect], because an operator may have accepted it since.
     public boolean suspect() {
         return !suspicions.isEmpty();
     }
 
-    /// Returns the command that accepts the key count, or no step unless that is the only
-    /// suspicion.
-    public Remedy acceptKeyCount() {
+    /// Returns whether the snapshot has the suspicion [Suspicion.Cause#HISTORY_LOST].
+    public boolean lostHistory() {
+        return suspicions.stream().anyMatch(each -> each.cause() == Suspicion.Cause.HISTORY_LOST);
+    }
+
+    /// Returns the command that ends all suspicions, or no step if there is none.
+    public Remedy acceptLoss() {
         if (!suspect() || suspicions.stream().anyMatch(Suspicion::disputes)) {
             return Remedy.NONE;
+        }
+        if (lostHistory()) {
+            return Subcommand.BACKUP_ACCEPT_LOSS
+                    .on(cluster)
+                    .comment("only if the earlier data is not needed");
         }
         return Subcommand.BACKUP_ACCEPT_LOSS
                 .on(cluster)

@@ -16,6 +16,9 @@ public record Suspicion(Cause cause, String message) {
     public enum Cause {
         /// More than half of the keys are gone. The snapshot may still continue the history.
         KEY_COUNT,
+        /// Another etcd has taken the place of the cluster, or the cluster has lost most of its
+        /// history. Unlike a lower key count, this never becomes normal with time.
+        HISTORY_LOST,
         /// The snapshot ends before the backups of its lineage, or differs from them.
         ROLLBACK,
         /// etcd has raised a CORRUPT alarm.
@@ -24,8 +27,8 @@ public record Suspicion(Cause cause, String message) {
         MEMBER_MISMATCH
     }
 
-    /// Records that an operator has accepted the key count of one backup. It is stored as
-    /// `keycount.json` with the backup's verification records.
+    /// Records that an operator has accepted the key count or the lost history of one backup. It is
+    /// stored as `keycount.json` with the backup's verification records.
     ///
     /// @param stored the digest that ties this record to one data object
     @Versioned(format = 1)
@@ -42,9 +45,10 @@ public record Suspicion(Cause cause, String message) {
         }
     }
 
-    /// Returns whether the snapshot neither confirms nor refutes the other backups.
+    /// Returns whether the snapshot neither confirms nor refutes the other backups. An operator can
+    /// accept any other suspicion.
     public boolean disputes() {
-        return cause != Cause.KEY_COUNT;
+        return cause != Cause.KEY_COUNT && cause != Cause.HISTORY_LOST;
     }
 
     @Override

@@ -222,11 +222,12 @@ public final class Branches {
     }
 
     /// Returns the newest end that has taken the place of a branch, after a restore or with a new
-    /// cluster ID.
+    /// cluster ID. An empty cluster takes no place.
     Optional<Branch> replacementOf(Branch branch) {
         return ends.keySet().stream()
                 .filter(other ->
                         eligible(other)
+                                && !stored.backups().isLost(other.lineage(), stored.trusted())
                                 && !rivals(branch, other)
                                 && began(other).isAfter(began(branch)))
                 .max(Comparator.comparing(this::began));

@@ -39,7 +39,8 @@ import java.util.stream.Stream;
 /// 8. The cluster was **rolled back**.
 ///
 /// A snapshot that another member contradicts condemns nothing, and stays in its lineage. Suspicion
-/// is separate: a snapshot can continue its lineage and still have lost most of its keys.
+/// is separate: a snapshot can continue its lineage and still have lost most of its keys, and one
+/// in a new lineage may be of an empty cluster; see [LostHistory].
 public final class ContinuityRules {
     private final HistoryEvidence evidence;
     private final Lineages lineages;
@@ -342,6 +343,7 @@ public final class ContinuityRules {
 
     private List<Suspicion> suspicions(Continuity continuity) {
         var suspicions = new ArrayList<Suspicion>();
+        evidence.sizes().flatMap(sizes -> sizes.lostHistory(continuity)).ifPresent(suspicions::add);
         if (evidence.sizes().isPresent() && !continuity.opensLineage()) {
             Sizes sizes = evidence.sizes().get();
             LineageId lineage = continuity.lineage();

@@ -12,32 +12,15 @@ import java.util.Optional;
 ///
 /// @param since the time of the first backup in this lineage
 /// @param previous the lineage before it; empty for the first one
-/// @param lost the end of a history that the cluster lost, until the operator restores it or
-///   accepts the loss
 /// @param unverified the last time that a snapshot could not be compared with the earlier backups
 public record CurrentLineage(
         LineageId lineage,
         Instant since,
         Optional<LineageId> previous,
-        Optional<Point> lost,
         Optional<Unverified> unverified) {
     /// How long a replaced or unverified history is reported, so that it is still visible on the
     /// next working day.
     public static final Duration REPORTED = Duration.ofDays(3);
-
-    /// A revision in a lineage.
-    public record Point(LineageId lineage, long revision) {
-        /// Returns whether a cluster has lost most of the history up to this point, as it does when
-        /// it starts empty. A revision of 1 cannot be required, because clients write at once.
-        public boolean lostAt(long current) {
-            return current <= revision / 2;
-        }
-
-        /// Returns the argument for `--to-revision`.
-        public String text() {
-            return lineage + "@" + revision;
-        }
-    }
 
     /// @param revision the end of the earlier backups
     /// @param archivedRevision the end of the archive, if etcd has compacted it
@@ -50,12 +33,11 @@ public record CurrentLineage(
 
     /// Returns the record of a lineage about which there is nothing to report.
     static CurrentLineage begun(LineageId lineage, Instant since) {
-        return new CurrentLineage(
-                lineage, since, Optional.empty(), Optional.empty(), Optional.empty());
+        return new CurrentLineage(lineage, since, Optional.empty(), Optional.empty());
     }
 
     CurrentLineage with(Unverified doubt) {
-        return new CurrentLineage(lineage, since, previous, lost, Optional.of(doubt));
+        return new CurrentLineage(lineage, since, previous, Optional.of(doubt));
     }
 
     /// Returns the last failed comparison, if it is recent.

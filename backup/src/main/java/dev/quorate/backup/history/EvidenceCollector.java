@@ -4,6 +4,7 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.DigestKey;
@@ -18,6 +19,7 @@ import dev.quorate.backup.log.LogCatalog.Entry;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
+import dev.quorate.backup.snapshot.mvcc.HashKv;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.ArchiverHeartbeat;
 import dev.quorate.backup.status.ArchiverStatus;
@@ -51,6 +53,7 @@ import java.util.stream.Stream;
 /// counts as a difference.
 public final class EvidenceCollector {
     private final HistoryLedger ledger;
+    private final BackupRepository repository;
     private final ChangeLog log;
     private final SigningKey key;
     private final ChainKeys chains;
@@ -69,12 +72,14 @@ public final class EvidenceCollector {
     ///
     /// @param lineage see [HistoryLedger#lineage]
     /// @param minority see [HistoryEvidence]
+    /// @param ownerMayRestore whether the history can be replaced without Quorate
     /// @param followsRollback see [HistoryEvidence]
     /// @param watched whether an archiver follows the lineage, and will compare the snapshot
     public record Situation(
             LineageId lineage,
             Lineages lineages,
             boolean minority,
+            boolean ownerMayRestore,
             boolean followsRollback,
             boolean watched,
             ArchiverFindings findings) {
@@ -112,12 +117,18 @@ public final class EvidenceCollector {
                             && !lineages.minority(lineage)
                             && !lineages.closed(lineage);
             return new Situation(
-                    lineage, lineages, minority, ownerMayRestore, watched, ArchiverFindings.NONE);
+                    lineage,
+                    lineages,
+                    minority,
+                    ownerMayRestore,
+                    ownerMayRestore,
+                    watched,
+                    ArchiverFindings.NONE);
         }
 
         /// Returns the situation of a snapshot that the archiver has requested.
         public Situation forArchiver(ArchiverFindings found) {
-            return new Situation(lineage, lineages, minority, true, false, found);
+            return new Situation(lineage, lineages, minority, ownerMayRestore, true, false, found);
         }
     }
 
@@ -130,6 +141,7 @@ public final class EvidenceCollector {
             Situation situation)
             throws IOException {
         this.ledger = ledger;
+        this.repository = repository;
         this.log = repository.log(key.verifyingKey());
         this.key = key;
         this.chains = chains;
@@ -211,7 +223,7 @@ public final class EvidenceCollector {
     /// @param fromMembers see [HistoryEvidence]
     public HistoryEvidence collect(
             SnapshotFile file, SnapshotReport report, Instant takenAt, List<Suspicion> fromMembers)
-            throws IOException {
+            throws IOException, InterruptedException {
         List<Branch> undecided = List.of();
         List<Branch> abandoned = List.of();
         List<Comparison> comparisons = List.of();
@@ -232,7 +244,13 @@ public final class EvidenceCollector {
                             report);
         }
         var stats = new DataLossHeuristics.SnapshotStats(takenAt, report.revision(), report.keys());
-        var sizes = new HistoryEvidence.Sizes(stats, earlier(), archived, key.verifyingKey());
+        var sizes =
+                new HistoryEvidence.Sizes(
+                        stats,
+                        earlier(),
+                        archived,
+                        key.verifyingKey(),
+                        replacedHistory(file, comparisons));
         return new HistoryEvidence(
                 situation.lineage(),
                 lineages,
@@ -245,9 +263,94 @@ public final class EvidenceCollector {
                 Optional.of(sizes));
     }
 
+    /// Returns the history that `--latest` restores, if the snapshot may end up in another lineage.
+    private Optional<LostHistory> replacedHistory(SnapshotFile file, List<Comparison> comparisons)
+            throws IOException, InterruptedException {
+        VerifyingKey trusted = key.verifyingKey();
+        List<Backup> eligible =
+                earlier().stream()
+                        .filter(backup ->
+                                !lineages.minority(backup.lineage())
+                                        && !lineages.abandoned(backup.lineage()))
+                        .toList();
+        Optional<Manifest> latest = DataLossHeuristics.newest(eligible, trusted);
+        if (!situation.ownerMayRestore() || latest.isEmpty()) {
+            return Optional.empty();
+        }
+        LineageId lineage = latest.get().lineage();
+        if (lineage.equals(situation.lineage())
+                && !lineages.closed(lineage)
+                && comparisons.stream().noneMatch(Comparison::differs)) {
+            return Optional.empty();
+        }
+        // The snapshot's lineage may have been opened since the listing.
+        var history =
+                new StoredHistory(
+                        backups,
+                        stored.isPresent() ? stored.get().log() : log.catalog(),
+                        repository.lineages(trusted),
+                        trusted);
+        long last = Math.max(latest.get().revision(), history.log().lastRevision(lineage));
+        return Optional.of(
+                new LostHistory(
+                        latest.get(),
+                        last,
+                        sharedPast(file, history, lineage),
+                        backups,
+                        history.lineages()));
+    }
+
+    /// Returns whether the snapshot has passed through any state of a lineage or its past. If it
+    /// differs from the lineage's oldest backup, it differs from all later ones.
+    private Agreement sharedPast(SnapshotFile file, StoredHistory history, LineageId lineage)
+            throws IOException, InterruptedException {
+        // Every cluster starts with the same revision 1.
+        List<RecordedState> states =
+                history.lineages().past(lineage).stream()
+                        .flatMap(each -> history.states(each).stream())
+                        .filter(state -> state.revision() > 1)
+                        .toList();
+        Map<RecordedState, Agreement> results =
+                SnapshotDigests.compare(file, OptionalLong.empty(), states, new DigestKey(key));
+        if (results.containsValue(Agreement.EQUAL)) {
+            return Agreement.EQUAL;
+        }
+        Optional<RecordedState> oldest =
+                states.stream()
+                        .filter(state -> state.lineage().equals(lineage))
+                        .min(RecordedState.BY_REVISION);
+        if (oldest.map(results::get).equals(Optional.of(Agreement.DIFFERENT))
+                || differingByHashKv(file, history, lineage).isPresent()) {
+            return Agreement.DIFFERENT;
+        }
+        return Agreement.NOT_COMPARABLE;
+    }
+
+    /// Returns the oldest backup with data if its digest has an earlier key, and its HashKV
+    /// differs. HashKV needs no key, but it is comparable only if neither side was compacted.
+    private Optional<RecordedState> differingByHashKv(
+            SnapshotFile file, StoredHistory history, LineageId lineage)
+            throws IOException, InterruptedException {
+        Optional<Manifest> oldest =
+                history.snapshots(lineage).stream()
+                        .filter(snapshot -> snapshot.revision() > 1)
+                        .min(Comparator.comparingLong(Manifest::revision));
+        if (oldest.isEmpty() || new DigestKey(key).canCompare(oldest.get().keyspace().digest())) {
+            return Optional.empty();
+        }
+        Manifest backup = oldest.get();
+        if (backup.compactRevision() > 0 || file.state().compactRevision() > 0) {
+            return Optional.empty();
+        }
+        boolean differs =
+                file.hashKv(backup.revision(), backup.compactRevision()) instanceof HashKv.Hash hash
+                        && hash.contradicts((int) backup.hashKv());
+        return differs ? Optional.of(RecordedState.of(backup)) : Optional.empty();
+    }
+
     private List<Comparison> compare(
             StoredHistory history, List<Branch> branches, SnapshotFile file, SnapshotReport report)
-            throws IOException {
+            throws IOException, InterruptedException {
         Map<RecordedState, Place> places = places(history, branches);
         places.keySet()
                 .removeIf(state -> history.refuted(state) && state.revision() <= report.revision());
@@ -272,6 +375,11 @@ public final class EvidenceCollector {
             byLastWrites.put(RecordedState.of(end.segment()), compareLastEvents(end, file, report));
         }
 
+        if (ownSnapshots.isEmpty()) {
+            // After a takeover, a new installation may have the ID of the lost cluster.
+            differingByHashKv(file, history, situation.lineage())
+                    .ifPresent(state -> byLastWrites.put(state, Agreement.DIFFERENT));
+        }
         Map<RecordedState, Writer> writers = writers(history);
         var comparisons = new ArrayList<Comparison>();
         places.forEach((state, place) ->

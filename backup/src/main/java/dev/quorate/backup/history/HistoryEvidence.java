@@ -80,6 +80,11 @@ public record HistoryEvidence(
             return writer == Writer.THIS_MANAGER;
         }
 
+        /// Returns whether any of the results is a difference.
+        boolean differs() {
+            return List.of(byDigest, byWatch, byLastWrites).contains(Agreement.DIFFERENT);
+        }
+
         /// Returns a comparison of keyspace digests alone.
         public static Comparison ofDigests(
                 RecordedState state, Writer writer, Place place, Agreement result) {
@@ -98,14 +103,21 @@ public record HistoryEvidence(
     /// @param earlier the backups of all lineages
     /// @param archived the last archived revision of this manager's lineage, or 0
     /// @param trusted the key that must have signed an earlier backup
+    /// @param replaced present if the snapshot may take the place of another lineage
     public record Sizes(
             DataLossHeuristics.SnapshotStats snapshot,
             List<Backup> earlier,
             long archived,
-            VerifyingKey trusted) {
+            VerifyingKey trusted,
+            Optional<LostHistory> replaced) {
 
         public Sizes {
             earlier = List.copyOf(earlier);
+        }
+
+        Optional<Suspicion> lostHistory(Continuity continuity) {
+            return replaced.flatMap(
+                    history -> history.suspicion(continuity, snapshot.revision(), trusted));
         }
 
         List<Backup> earlierIn(LineageId lineage) {

@@ -1,7 +1,9 @@
 package dev.quorate.backup.history;
 
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.log.RecoveryWindow;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -9,14 +11,20 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 
-/// The forks and mismatches in the configured store, cached in the state for status and alerts.
+/// The forks, mismatches and lost history in the configured store, cached in the state for status
+/// and alerts.
 ///
 /// @param at when the listing of the store began
 /// @param branches the branches that need an operator: those of an undecided fork, or this
 ///   manager's and its rivals if restores do not use this manager's
 /// @param mismatches those that no operator has accepted, and retention has not passed yet
+/// @param lost present until the operator restores the cluster or accepts the loss
 public record HistoryFindings(
-        int format, Instant at, List<BranchSummary> branches, List<Mismatch> mismatches) {
+        int format,
+        Instant at,
+        List<BranchSummary> branches,
+        List<Mismatch> mismatches,
+        Optional<Loss> lost) {
     private static final int FORMAT = 1;
 
     /// @param own whether this manager writes to the branch
@@ -27,6 +35,27 @@ public record HistoryFindings(
             boolean own,
             boolean unconfirmed,
             String description) {}
+
+    /// A history that the cluster no longer has; see [LostHistory].
+    ///
+    /// @param revision the end of that history
+    /// @param since when the first backup without it was taken
+    public record Loss(long revision, Instant since) {
+
+        static Optional<Loss> of(StoredHistory history) {
+            Optional<Backup> newest = history.backups().afterLostHistory(history.trusted());
+            Optional<RecoveryWindow.Range> latest = history.latest();
+            if (newest.isEmpty() || latest.isEmpty()) {
+                return Optional.empty();
+            }
+            Backup first =
+                    history.backups().backups().stream()
+                            .filter(backup -> backup.lineage().equals(newest.get().lineage()))
+                            .findFirst()
+                            .orElseThrow();
+            return Optional.of(new Loss(latest.get().last(), first.manifest().takenAt()));
+        }
+    }
 
     /// Archived revisions that a snapshot has contradicted.
     public record Mismatch(LineageId lineage, long first, long last, String reason, Instant at) {
@@ -66,6 +95,7 @@ public record HistoryFindings(
                         .toList();
         var mismatches =
                 stored.log().openGaps().stream().filter(Gap::mismatch).map(Mismatch::of).toList();
-        return new HistoryFindings(FORMAT, listedAt, summaries, mismatches);
+        return new HistoryFindings(
+                FORMAT, listedAt, summaries, mismatches, Loss.of(branches.main()));
     }
 }

@@ -48,7 +48,7 @@ import java.util.stream.Stream;
 /// |---|---|---|
 /// | `history.json` | The holder of the backup lock | This manager's snapshots, and its current lineage |
 /// | `history-watch.json` | The archiver | What it follows, and the last snapshot that it has compared |
-/// | `history-findings.json` | Any process that lists the store | The forks and mismatches there |
+/// | `history-findings.json` | Any process that lists the store | The forks, mismatches and lost history there |
 ///
 /// Only the state can tell this manager's objects from those of a clone, which signs with the same
 /// key.
@@ -401,7 +401,8 @@ public record HistoryLedger(StoredClusterState state, String store) {
             appendEvent(backup.takenAt(), message.get().text(), ClusterReconciler.USER);
         }
         write(new Backups(FORMAT, before.snapshots(), lastEnd, Optional.of(current)));
-        return message;
+        // The suspicion says more.
+        return backup.lostHistory() ? Optional.empty() : message;
     }
 
     /// Records that the last backup of an adopted cluster has stayed in its lineage unconfirmed. A

@@ -1,12 +1,10 @@
 package dev.quorate.backup.history;
 
 import dev.quorate.Warning;
-import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.LineageId;
-import dev.quorate.backup.log.LogCatalog;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.manager.control.Cluster;
@@ -15,8 +13,6 @@ import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.state.ClusterRecord;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /// Describes the step to another lineage between two backups, for status and for the operator.
@@ -38,18 +34,7 @@ record LineageChange(CurrentLineage next, Optional<Warning> message) {
             return new LineageChange(CurrentLineage.begun(to, backup.takenAt()), branching);
         }
 
-        var ends = new ArrayList<CurrentLineage.Point>();
-        previous.lost().ifPresent(ends::add);
-        if (!cluster.can(Capability.GUARD_HISTORY)) {
-            ends.add(new CurrentLineage.Point(from, lastRevision(repository, from, trusted)));
-        }
-        var next =
-                new CurrentLineage(
-                        to,
-                        backup.takenAt(),
-                        Optional.of(from),
-                        ends.stream().filter(end -> end.lostAt(backup.revision())).findFirst(),
-                        Optional.empty());
+        var next = new CurrentLineage(to, backup.takenAt(), Optional.of(from), Optional.empty());
         return new LineageChange(next, next.change());
     }
 
@@ -105,17 +90,5 @@ record LineageChange(CurrentLineage next, Optional<Warning> message) {
                 && lineages.manifest(to)
                         .filter(now -> now.first() && now.replaces(before))
                         .isPresent();
-    }
-
-    private static long lastRevision(
-            BackupRepository repository, LineageId lineage, VerifyingKey trusted)
-            throws IOException {
-        List<Backup> backups =
-                repository.catalog().backups().stream()
-                        .filter(backup -> backup.lineage().equals(lineage))
-                        .toList();
-        return Math.max(
-                DataLossHeuristics.newest(backups, trusted).map(Manifest::revision).orElse(0L),
-                repository.log(trusted).newest(lineage).map(LogCatalog.Entry::last).orElse(0L));
     }
 }

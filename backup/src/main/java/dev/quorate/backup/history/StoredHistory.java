@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The snapshots, segments and lineages of one cluster: all of them, or those of one [Branch].
@@ -70,6 +71,11 @@ public record StoredHistory(
     /// Returns what can be restored from this history.
     public RecoveryWindow window() {
         return RecoveryWindow.of(backups, log, lineages.manifests(), trusted);
+    }
+
+    /// Returns the range whose end `--latest` restores.
+    public Optional<RecoveryWindow.Range> latest() {
+        return RecoveryWindow.ofSelectable(backups, log, trusted).latest();
     }
 
     /// Returns the losses that wait for an operator: the recorded ones, and revisions that are

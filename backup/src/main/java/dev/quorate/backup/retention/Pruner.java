@@ -238,8 +238,8 @@ public final class Pruner {
         if (!backup.level().verified() || catalog.hasUnreadCorruption(backup)) {
             return VerificationState.UNVERIFIED;
         }
-        if (backup.suspectOnlyByKeyCount()) {
-            return VerificationState.FEWER_KEYS;
+        if (backup.awaitsAcceptance()) {
+            return VerificationState.UNACCEPTED;
         }
         return backup.suspect() ? VerificationState.SUSPECT : VerificationState.VERIFIED;
     }

@@ -14,9 +14,9 @@ public record RetentionCandidate(
         /// Possibly taken from a cluster that had lost its data. It never supersedes another
         /// backup.
         SUSPECT,
-        /// Suspect only by its key count. It supersedes no backup either, but the archived changes
-        /// after it may have no other base.
-        FEWER_KEYS,
+        /// Suspect until an operator accepts it. It supersedes no backup either, but the archived
+        /// changes after it may have no other base.
+        UNACCEPTED,
         /// Corrupt, or unreadable during its last verification.
         UNVERIFIED,
         /// Imported from a file. It never supersedes another backup.
@@ -28,7 +28,7 @@ public record RetentionCandidate(
     }
 
     boolean suspect() {
-        return state == VerificationState.SUSPECT || state == VerificationState.FEWER_KEYS;
+        return state == VerificationState.SUSPECT || state == VerificationState.UNACCEPTED;
     }
 
     /// Returns this candidate as if it had passed verification.

@@ -274,7 +274,7 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
                         .equals(Optional.of(candidate))) {
             return retained(candidate, "base of the %s window".formatted(Text.age(window)));
         }
-        if (candidate.state() == VerificationState.FEWER_KEYS
+        if (candidate.state() == VerificationState.UNACCEPTED
                 && windowBase(candidate.lineage(), all, chosen.windowStart(), now)
                         .filter(base -> BY_REVISION.compare(base, candidate) > 0)
                         .isEmpty()) {
@@ -296,7 +296,7 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
         var old = ", older than " + Text.age(window);
         return switch (candidate.state()) {
             case VERIFIED -> "not among " + kept() + old;
-            case SUSPECT, FEWER_KEYS -> "suspect" + old;
+            case SUSPECT, UNACCEPTED -> "suspect" + old;
             case UNVERIFIED -> "failed verification" + old;
             case IMPORTED -> "imported, and no longer held";
         };

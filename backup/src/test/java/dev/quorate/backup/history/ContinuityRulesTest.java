@@ -184,7 +184,11 @@ class ContinuityRulesTest {
             sizes =
                     Optional.of(
                             new HistoryEvidence.Sizes(
-                                    stats, List.of(backup), 0, KEY.verifyingKey()));
+                                    stats,
+                                    List.of(backup),
+                                    0,
+                                    KEY.verifyingKey(),
+                                    Optional.empty()));
             lineage = earlier.lineage();
             return this;
         }

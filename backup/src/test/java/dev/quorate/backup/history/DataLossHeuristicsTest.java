@@ -12,7 +12,6 @@ import dev.quorate.backup.format.WriterId;
 import dev.quorate.backup.history.DataLossHeuristics.SnapshotStats;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
-import dev.quorate.manager.spec.value.ClusterId;
 import dev.quorate.manager.spec.value.MemberId;
 
 import org.junit.jupiter.api.Test;
@@ -51,12 +50,16 @@ public class DataLossHeuristicsTest {
     }
 
     public static Manifest manifest(SnapshotStats figures, List<Suspicion> suspicions) {
+        return manifest(new LineageId("00000000000000c1-aa"), figures, suspicions);
+    }
+
+    static Manifest manifest(LineageId lineage, SnapshotStats figures, List<Suspicion> suspicions) {
         var digest = new ContentDigest("0".repeat(64), 100);
         return new Manifest(
                 "dev",
                 "uid",
-                new LineageId("00000000000000c1-aa"),
-                ClusterId.parse("00000000000000c1"),
+                lineage,
+                lineage.clusterId(),
                 "3.6.16",
                 "3.6.0",
                 new Manifest.Source("dev-1", new MemberId(1), figures.revision()),

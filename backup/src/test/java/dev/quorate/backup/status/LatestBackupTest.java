@@ -83,7 +83,7 @@ class LatestBackupTest {
 
     @ParameterizedTest
     @EnumSource(Suspicion.Cause.class)
-    void acceptanceEndsOnlyTheSuspicionOfTheKeyCount(Suspicion.Cause cause) throws Exception {
+    void acceptanceEndsOnlyTheSuspicionsOfLostKeys(Suspicion.Cause cause) throws Exception {
         var state = new StoredClusterState(directory);
         var manifest =
                 DataLossHeuristicsTest.manifest(
@@ -106,7 +106,7 @@ class LatestBackupTest {
                         UnreadObjects.NONE,
                         List.of()));
 
-        boolean ended = cause == Suspicion.Cause.KEY_COUNT;
+        boolean ended = cause == Suspicion.Cause.KEY_COUNT || cause == Suspicion.Cause.HISTORY_LOST;
         assertThat(accepted.canBeBase(key)).isEqualTo(ended);
         assertThat(LatestBackup.read(state).orElseThrow().selectable().isPresent())
                 .isEqualTo(ended);

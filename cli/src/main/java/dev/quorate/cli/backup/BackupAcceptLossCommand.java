@@ -34,6 +34,8 @@ import java.util.Optional;
                 + " OldDataUnexamined conditions. Nothing is deleted, and the backup of a split"
                 + " brain stays held. Gaps and mismatches in the archive are accepted in the store,"
                 + " for all machines; restores still refuse their revisions.",
+            "After HistoryLost, the cluster's present data becomes --latest, and the earlier"
+                    + " backups expire again.",
             "With --backup, accepts only the key count of that suspect backup. Restores then select"
                     + " it, later backups are compared with it, and pruning resumes."
         },
@@ -42,6 +44,10 @@ import java.util.Optional;
             "  quorate backup accept-loss -c prod --backup 20260302T101500.000Z-4711"
         })
 public final class BackupAcceptLossCommand extends BaseCommand {
+    private static final String EFFECT =
+            "Once it is accepted, --latest restores the data without the lost keys, and earlier"
+                    + " backups expire again.";
+
     @Mixin private ClusterOption option;
     @Mixin private ConfirmOptions confirm;
     @Mixin private OutputOptions output;
@@ -79,7 +85,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             throws IOException, InterruptedException {
         var terminal = terminal();
         AcceptanceService service = services().acceptances(cluster);
-        Backup named = service.findKeyCount(id);
+        Backup named = service.findAcceptable(id);
         String text;
         if (named.suspect()) {
             terminal.note(
@@ -87,9 +93,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                             .formatted(
                                     named.id(),
                                     Text.printable(named.suspicions().getFirst().message())));
-            terminal.note(
-                    "Once it is accepted, --latest restores the data without the deleted keys, and"
-                            + " earlier backups expire again.");
+            terminal.note(EFFECT);
             text = "Nothing was changed.";
         } else {
             text = "Backup %s is not suspect.".formatted(named.id());
@@ -99,7 +103,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
             terminal.confirm(
                     confirm,
                     "Accept that the cluster has " + Text.count(named.manifest().keys(), "key"));
-            service.acceptKeyCount(named, caller(), terminal);
+            service.accept(named, caller(), terminal);
             text = "The key count of backup %s is accepted.".formatted(named.id());
         }
         String line = text;
@@ -115,7 +119,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     /// suspect because of the same deletion.
     private void suggestKeyCount(AcceptanceService service) throws IOException {
         if (!confirm.dryRun) {
-            service.awaitingAcceptance().map(Backup::acceptKeyCount).ifPresent(terminal()::next);
+            service.awaitingAcceptance().map(Backup::acceptLoss).ifPresent(terminal()::next);
         }
     }
 
@@ -126,10 +130,13 @@ public final class BackupAcceptLossCommand extends BaseCommand {
         var loss = inventory.loss();
         loss.ifPresent(text -> terminal.note("Missing from the backup store: " + text));
         var lineage = service.afterLostHistory();
-        var history = lineage.flatMap(CurrentLineage::lost).map(CurrentLineage.Point::text);
-        history.ifPresent(
-                end -> terminal.note("Missing from the cluster: the history up to " + end));
-        if (history.isEmpty()) {
+        AcceptanceService acceptances = services().acceptances(cluster);
+        Optional<AcceptanceService.Lost> lost = acceptances.lostHistory();
+        Optional<String> history = lost.map(AcceptanceService.Lost::end);
+        if (history.isPresent()) {
+            terminal.note("Missing from the cluster: the history up to " + history.get());
+            terminal.note(EFFECT);
+        } else {
             history = lineage.flatMap(CurrentLineage::previous).map(LineageId::text);
             history.ifPresent(old ->
                     terminal.note(
@@ -139,7 +146,6 @@ public final class BackupAcceptLossCommand extends BaseCommand {
         lineage.flatMap(CurrentLineage::unverified)
                 .ifPresent(doubt ->
                         terminal.note("May be missing from the cluster: " + doubt.message()));
-        AcceptanceService acceptances = services().acceptances(cluster);
         List<Gap> open = acceptances.openGaps();
         List<String> gaps =
                 open.stream()
@@ -162,11 +168,18 @@ public final class BackupAcceptLossCommand extends BaseCommand {
         List<String> oldData = returned.describeOpen();
         oldData.forEach(terminal::warning);
         var found =
-                !open.isEmpty() || !oldData.isEmpty() || loss.isPresent() || lineage.isPresent();
+                !open.isEmpty()
+                        || !oldData.isEmpty()
+                        || loss.isPresent()
+                        || lineage.isPresent()
+                        || lost.isPresent();
         var accept = found && !confirm.dryRun;
         if (accept) {
             terminal.confirm(confirm, "Stop reporting this loss");
             service.acceptLoss(inventory, lineage, caller());
+            if (lost.isPresent()) {
+                acceptances.accept(lost.get().newest(), caller(), terminal);
+            }
             splitBrains.accept(cluster, returned, caller());
             acceptances.acceptGaps(open, caller(), terminal);
         }

@@ -50,10 +50,10 @@ public final class BackupNowCommand extends RepositoryCommand {
                     output.format,
                     _ -> BackupView.summary(backup, created.times()).forEach(terminal::data));
             var suspect = backup.source().suspect();
-            if (suspect) {
+            if (suspect && !backup.source().lostHistory()) {
                 suggestOlderBackup(service, scope.name());
-                suggestAcceptance(scope, backup.source());
             }
+            suggestAcceptance(scope, backup.source());
             return suspect || !created.warnings().isEmpty() ? ExitCode.WARNINGS : ExitCode.DONE;
         }
     }

@@ -11,6 +11,7 @@ import dev.quorate.cli.option.ClusterOption;
 import dev.quorate.cli.option.OutputOptions;
 import dev.quorate.cli.option.StoreOptions;
 import dev.quorate.cli.option.TrustOption;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
 
 import picocli.CommandLine.Mixin;
 
@@ -63,10 +64,18 @@ abstract class RepositoryCommand extends BaseCommand {
         suggest(Subcommand.RESTORE_PLAN.on(cluster).with("--to-snapshot", id));
     }
 
-    /// Suggests accepting a backup's key count, if that is its only suspicion.
+    /// Suggests accepting a suspect backup, if that is possible. A lost history is better restored.
     final void suggestAcceptance(BackupScope scope, Backup backup) throws IOException {
-        if (scope.isConfiguredStore()) {
-            backup.acceptKeyCount().ifAny().ifPresent(terminal()::next);
+        if (!scope.isConfiguredStore()) {
+            return;
+        }
+        if (backup.lostHistory()) {
+            terminal()
+                    .next(
+                            RestoreSuggestion.afterLoss(scope.cluster().orElseThrow().spec())
+                                    .or(backup.acceptLoss()));
+        } else {
+            backup.acceptLoss().ifAny().ifPresent(terminal()::next);
         }
     }
 

@@ -76,12 +76,6 @@ record AdoptionFlow(
                                 terminal, objects, baseline.trust().leakedSince(), spec));
         printChanges(plan);
         found.warnings().forEach(terminal::wrappedWarning);
-        if (kitIsOfAnotherEtcd(plan)) {
-            terminal.wrappedWarning(
-                    "the kit's backups are of another etcd cluster; unless this one replaces it,"
-                        + " that cluster gets no more backups, and retention deletes its existing"
-                        + " ones in time");
-        }
         if (change.dryRun) {
             terminal.warnOfWeakening(spec.name(), plan.weakenings());
             specs().previewStores(plan.spec(), terminal);
@@ -116,17 +110,11 @@ record AdoptionFlow(
         return view.finish();
     }
 
-    /// Returns whether a kit that happens to have this name would take over another cluster's
-    /// backups.
-    private boolean kitIsOfAnotherEtcd(AdoptionPlanner.Plan plan) {
-        return !kit.trusted().isEmpty() && plan.takesOverAnotherEtcd();
-    }
-
     private SettingsConfirmation confirm(
             AdoptionPlanner.Plan plan, @Nullable String given, Terminal.Prompt otherwise)
             throws IOException {
         String name = plan.spec().name();
-        if (plan.abandonedClusterId().isEmpty() && !kitIsOfAnotherEtcd(plan)) {
+        if (!plan.abandonsCluster()) {
             return terminal.confirmSettings(change, given, name, plan.weakenings(), otherwise);
         }
         String alternative = "To back up both clusters, adopt the new one under another name.";

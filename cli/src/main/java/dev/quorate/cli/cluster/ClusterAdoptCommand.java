@@ -5,11 +5,11 @@ import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.app.ProgressListener;
 import dev.quorate.app.adoption.AdoptionPlanner;
 import dev.quorate.app.adoption.Baseline;
 import dev.quorate.app.adoption.ConnectionSettings;
 import dev.quorate.app.adoption.DeployedCluster;
-import dev.quorate.app.adoption.EtcdDiscovery;
 import dev.quorate.app.adoption.NodeDiscovery;
 import dev.quorate.app.adoption.RegistrationService;
 import dev.quorate.app.backup.StoreChoice;
@@ -47,6 +47,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -70,7 +71,10 @@ import java.util.stream.Stream;
                 + " chart, and reads the spec and the keys from Kubernetes.",
             "Run the command again to complete it or to change the cluster's settings. It updates"
                 + " what you pass and what it discovers, shows the difference, and keeps everything"
-                + " else. --ssh adds hosts and copies renewed certificates."
+                + " else. --ssh adds hosts and copies renewed certificates.",
+            "After a disaster, adopt the new, empty etcd under the old name. Its nodes replace the"
+                + " lost ones, the earlier backups stay the latest, and the command prints how to"
+                + " restore them."
         },
         footer = {
             "  quorate cluster adopt -c prod --discover --store s3://etcd-backups --recovery-kit"
@@ -304,12 +308,8 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             throw usageError("--trust requires --store, the location of the existing backups");
         }
         var nodes = new NodeDiscovery(clusters(), baseline);
-        var resolved =
-                connection.resolve(
-                        discover(nodes),
-                        environment().variables(),
-                        baseline.connection(),
-                        service.passwordFile(name));
+        discover(nodes);
+        ConnectionSettings.Resolved resolved = resolve(baseline, nodes);
         var found = resolved.spec();
         var kind =
                 installation == null
@@ -324,10 +324,7 @@ public final class ClusterAdoptCommand extends ChangeCommand {
                                                         + " rke2, debian, systemd or other"));
         var external = found.withInstallation(kind, found.unit());
         print(resolved);
-        var secrets = new HashMap<>(nodes.copies(external, terminal()));
-        resolved.password()
-                .ifPresent(password ->
-                        secrets.put(external.login().orElseThrow().passwordFile(), password));
+        Map<Path, String> secrets = secrets(resolved, nodes, terminal());
         try {
             AdoptedSpec wanted = kit.protect(baseline.with(external, keys, escrowKeys, repair));
             String question =
@@ -349,10 +346,9 @@ public final class ClusterAdoptCommand extends ChangeCommand {
 
     /// Runs the discovery, and asks about unknown host keys if someone can compare them. A script
     /// runs `host trust` first, so that `--yes` never trusts a host in passing.
-    private Optional<EtcdDiscovery.Found> discover(NodeDiscovery nodes)
-            throws IOException, InterruptedException {
+    private void discover(NodeDiscovery nodes) throws IOException, InterruptedException {
         try {
-            return connection.discover(nodes, spec.commandLine());
+            connection.discover(nodes, spec.commandLine());
         } catch (OperatorException failed) {
             if (failed.code() != ErrorCode.SSH_HOST_KEY_UNKNOWN
                     || change.dryRun
@@ -361,8 +357,42 @@ public final class ClusterAdoptCommand extends ChangeCommand {
             }
             HostTrust hosts = HostTrust.of(clusters(), connection.sshTargets(spec.commandLine()));
             new HostKeyPrompt(terminal(), change, hosts).trustUnknownKeys();
-            return connection.discover(nodes, spec.commandLine());
+            connection.discover(nodes, spec.commandLine());
         }
+    }
+
+    /// Combines the options with the connection in force. If they name other nodes, and those run
+    /// another etcd, the nodes and endpoints of the lost cluster are dropped.
+    private ConnectionSettings.Resolved resolve(Baseline baseline, NodeDiscovery nodes)
+            throws IOException, InterruptedException {
+        AdoptionPlanner planner = services().adoptionPlanner();
+        Map<String, String> variables = environment().variables();
+        Path password = planner.passwordFile(baseline.name());
+        if (baseline.connection().isPresent()) {
+            ConnectionSettings.Resolved alone =
+                    connection.resolve(
+                            nodes.foundAlone(),
+                            variables,
+                            baseline.connectionWithoutNodes(),
+                            password);
+            if (baseline.lacksNodeOf(alone.spec())
+                    && planner.isAnotherEtcd(
+                            baseline, alone.spec(), secrets(alone, nodes, ProgressListener.NONE))) {
+                return alone;
+            }
+        }
+        return connection.resolve(nodes.found(), variables, baseline.connection(), password);
+    }
+
+    /// Returns the credentials to save in the state directory, by file.
+    private static Map<Path, String> secrets(
+            ConnectionSettings.Resolved resolved, NodeDiscovery nodes, ProgressListener progress) {
+        var secrets = new HashMap<>(nodes.copies(resolved.spec(), progress));
+        resolved.password()
+                .ifPresent(password ->
+                        secrets.put(
+                                resolved.spec().login().orElseThrow().passwordFile(), password));
+        return secrets;
     }
 
     private void print(ConnectionSettings.Resolved resolved) {

@@ -8,6 +8,8 @@ import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.wiring.Services;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
+import dev.quorate.manager.spec.Capability;
 
 import java.io.IOException;
 
@@ -28,8 +30,15 @@ public record FirstBackupView(
                                 backup.id(),
                                 backup.origin().revision(),
                                 backup.verification().level()));
-        backup.suspicions().forEach(reason -> terminal.warning("the backup is suspect: " + reason));
-        terminal.next(backup.source().acceptKeyCount());
+        if (backup.source().lostHistory()) {
+            terminal.data(
+                    "This etcd does not have the data in the backups. The earlier backups stay the"
+                            + " latest, and none is deleted.");
+        } else {
+            backup.suspicions()
+                    .forEach(reason -> terminal.warning("the backup is suspect: " + reason));
+            terminal.next(backup.source().acceptLoss());
+        }
         terminal.data("Signing key: " + first.signer());
         if (first.hasKit()) {
             return;
@@ -49,8 +58,23 @@ public record FirstBackupView(
 
     /// Checks the prerequisites of a restore, prints the next steps, and returns the exit code.
     public int finish() throws IOException, InterruptedException {
-        terminal.next(daemonStep().then(checkRestore()));
+        try (Cluster cluster = services.clusters().open(name)) {
+            if (first.backup().source().lostHistory()) {
+                terminal.next(restoreSteps(cluster).or(first.backup().source().acceptLoss()));
+            } else {
+                terminal.next(daemonStep().then(checkRestore(cluster)));
+            }
+        }
         return first.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    /// Returns the steps that restore the earlier backups into a cluster that has lost their data.
+    private Remedy restoreSteps(Cluster cluster) throws IOException, InterruptedException {
+        // Status has yet to learn of those backups.
+        var _ = services.inventory(cluster).scan();
+        Remedy missing = checkRestore(cluster);
+        Remedy restore = RestoreSuggestion.afterLoss(cluster.spec());
+        return cluster.can(Capability.REPLACE_DATA) ? missing.then(restore) : restore;
     }
 
     private Remedy daemonStep() {
@@ -66,10 +90,7 @@ public record FirstBackupView(
     }
 
     /// Returns the steps that an in-place restore still needs.
-    private Remedy checkRestore() throws IOException, InterruptedException {
-        try (Cluster cluster = services.clusters().open(name)) {
-            return ReadinessView.print(
-                    services.readiness().checkLatest(cluster, terminal), terminal);
-        }
+    private Remedy checkRestore(Cluster cluster) throws IOException, InterruptedException {
+        return ReadinessView.print(services.readiness().checkLatest(cluster, terminal), terminal);
     }
 }

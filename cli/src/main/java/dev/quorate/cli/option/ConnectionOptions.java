@@ -72,9 +72,8 @@ public final class ConnectionOptions {
     }
 
     /// Runs the discovery that the options ask for.
-    public Optional<EtcdDiscovery.Found> discover(NodeDiscovery nodes, CommandLine commandLine)
-            throws IOException {
-        return nodes.discover(discover, ssh.targets(commandLine));
+    public void discover(NodeDiscovery nodes, CommandLine commandLine) throws IOException {
+        nodes.discover(discover, ssh.targets(commandLine));
     }
 
     /// Combines the options with discovery, the `ETCDCTL_*` variables and the earlier settings.

@@ -134,9 +134,9 @@ record BackupFilter(RestorableCatalog catalog) {
                                         "to restore a suspect backup anyway, use --to-snapshot"
                                                 + " ID"))
                         .then(
-                                newest(Backup::suspectOnlyByKeyCount)
+                                newest(Backup::awaitsAcceptance)
                                         .filter(catalog::signedByTrusted)
-                                        .map(Backup::acceptKeyCount)
+                                        .map(Backup::acceptLoss)
                                         .orElse(Remedy.NONE)));
     }
 }

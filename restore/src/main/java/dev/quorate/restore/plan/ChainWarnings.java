@@ -66,7 +66,7 @@ final class ChainWarnings {
         for (Suspicion suspicion : base.suspicions()) {
             warnings.add("Backup %s is suspect: %s.".formatted(base.id(), suspicion.message()));
         }
-        if (base.suspectOnlyByKeyCount()) {
+        if (base.awaitsAcceptance()) {
             warnings.add(howToAccept(base));
         }
     }
@@ -85,7 +85,11 @@ final class ChainWarnings {
         Range newest = catalog.window().newest().getFirst();
         Optional<Backup> base =
                 catalog.chain(newest.lineage(), newest.last()).map(RestoreChain::base);
-        if (base.isPresent() && base.get().suspect()) {
+        if (base.isPresent() && base.get().lostHistory()) {
+            warnings.add(
+                    "This is the last point before the cluster lost its data. --latest skips the"
+                            + " later backups, which are of the data that has replaced it.");
+        } else if (base.isPresent() && base.get().suspect()) {
             warnings.add(
                     "Newer points exist, but --latest skips their backup %s: %s. To restore the newest, use --to-revision %s@%d."
                             .formatted(
@@ -98,7 +102,7 @@ final class ChainWarnings {
     }
 
     private static String howToAccept(Backup suspect) {
-        return "To accept the key count, run: " + suspect.acceptKeyCount().text();
+        return "To accept that backup, run: " + suspect.acceptLoss().text();
     }
 
     private static void unconfirmed(
@@ -124,7 +128,8 @@ final class ChainWarnings {
     }
 
     /// Warns if the chain belongs to a lineage that replaced a much larger one. A member that lost
-    /// its data directory can restart as an empty cluster, which is then the latest point.
+    /// its data directory can restart as an empty cluster, which is the latest point once its loss
+    /// is accepted.
     private static void replaced(
             RestorableCatalog catalog, RestoreChain chain, List<String> warnings) {
         var keys = chain.base().manifest().keys();

@@ -108,6 +108,11 @@ public record RestorableCatalog(
                 .orElse(RecoveryWindow.EMPTY);
     }
 
+    /// Returns whether a lineage is of a cluster that has lost its history; see [Catalog#isLost].
+    boolean isLost(LineageId lineage) {
+        return trusted.filter(key -> backups.isLost(lineage, key)).isPresent();
+    }
+
     /// Returns the restorable lineages, most recent first.
     public List<LineageId> lineages() {
         return window().newest().stream().map(Range::lineage).toList();

@@ -1,5 +1,7 @@
 package dev.quorate.restore.rebuild;
 
+import dev.quorate.backup.history.LostHistory;
+
 /// Decides whether a restored cluster starts far above every revision that the source ever served.
 ///
 /// Without a bump, the cluster reuses revision numbers that clients have seen with other contents:
@@ -9,7 +11,7 @@ package dev.quorate.restore.rebuild;
 /// which works with every version.
 public sealed interface RevisionBump {
     /// The bump that etcd's documentation recommends when the last served revision is unknown.
-    long REVISIONS = 1_000_000_000L;
+    long REVISIONS = LostHistory.REVISION_BUMP;
 
     /// @param served the first revision of the restored cluster
     record To(long served) implements RevisionBump {}

@@ -199,6 +199,16 @@ public final class AdoptedEtcd {
         return revision;
     }
 
+    /// Waits until status reports a lost history, and accepts that.
+    void acceptLostHistory() {
+        await(
+                "the report of the loss",
+                () -> status().err(),
+                text -> text.contains("backup accept-loss"));
+        assertThat(conditions()).contains("HistoryLost");
+        quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
+    }
+
     Map<String, String> live() throws IOException, InterruptedException {
         var keys = new TreeMap<String, String>();
         JSON.readTree(etcd.etcdctl("get", "", "--prefix", "-w", "json"))

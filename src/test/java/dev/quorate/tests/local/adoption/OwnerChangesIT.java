@@ -189,22 +189,13 @@ class OwnerChangesIT {
 
             var second = await("a new lineage", prod::lineage, lineage -> !lineage.equals(first));
             assertThat(second).as("the cluster ID is the same").startsWith(first.substring(0, 16));
-            prod.assertArchivesWrites();
+            prod.awaitArchived(prod.put("/new", "value"));
+            assertThat(prod.restored("--latest")).isEqualTo(data);
             assertThat(prod.restored("--to-revision", first + "@" + last)).isEqualTo(data);
             assertThat(prod.status().expect(4).out()).contains("lost its data");
             assertThat(quorate.succeed("cluster", "history", "prod", "-o", "wide").out())
                     .contains(NEW_LINEAGE);
             assertThat(daemon.errors()).contains(NEW_LINEAGE);
-            var plan =
-                    quorate.succeed(
-                            "restore",
-                            "plan",
-                            "-c",
-                            "prod",
-                            "--latest",
-                            "--to-file",
-                            directory.resolve("x.db").toString());
-            assertThat(plan.out() + plan.err()).contains(first + "@" + last);
 
             etcd.restore(snapshot, "--initial-cluster-token=another");
 
@@ -234,8 +225,10 @@ class OwnerChangesIT {
             }
             var backup = quorate.run("backup", "now", "-c", "prod");
 
-            assertThat(backup.err()).contains(NEW_LINEAGE).doesNotContain("suspect");
+            assertThat(backup.err()).contains(NEW_LINEAGE);
             assertThat(prod.lineage()).isNotEqualTo(first);
+            assertThat(prod.restored("--latest")).containsEntry("key", "first history, continued");
+            prod.acceptLostHistory();
             assertThat(prod.restored("--latest")).isEqualTo(prod.live());
             assertThat(prod.restored("--to-revision", first + "@2"))
                     .containsEntry("key", "first history");
@@ -284,6 +277,7 @@ class OwnerChangesIT {
 
             prod.startDaemon();
 
+            prod.acceptLostHistory();
             prod.assertArchivesWrites();
             assertThat(prod.lineage()).isNotEqualTo(first);
         }
@@ -303,6 +297,7 @@ class OwnerChangesIT {
 
             etcd.restore(snapshot);
 
+            prod.acceptLostHistory();
             prod.assertArchivesWrites();
             assertThat(prod.lineage()).isNotEqualTo(first).startsWith(first.substring(0, 16));
         }
@@ -375,7 +370,7 @@ class OwnerChangesIT {
             for (var i = 0; i < 3; i++) {
                 prod.put("new", "history");
             }
-            quorate.succeed("backup", "now", "-c", "prod");
+            quorate.run("backup", "now", "-c", "prod").expect(3);
             assertThat(prod.status().expect(4).err())
                     .contains("quorate backup accept-loss -c prod");
             quorate.succeed("backup", "accept-loss", "-c", "prod", "--yes");
@@ -391,7 +386,7 @@ class OwnerChangesIT {
             for (var i = 0; i < 10; i++) {
                 prod.put("key" + i, "value");
             }
-            var end = prod.lineage() + "@" + prod.assertArchivesWrites();
+            prod.assertArchivesWrites();
             var data = prod.live();
 
             etcd.recreateWithAnotherId();
@@ -403,19 +398,11 @@ class OwnerChangesIT {
                             Pattern.compile("reason=\"HistoryLost\".* 1(.0)?\n")
                                     .matcher(text)
                                     .find());
-            prod.assertArchivesWrites();
-            assertThat(prod.status().expect(4).err())
-                    .contains("--to-revision " + end + " --to-file");
+            prod.awaitArchived(prod.put("new", "value"));
+            assertThat(prod.status().expect(4).err()).contains("--latest --to-file");
             var file = directory.resolve("prod.db");
             quorate.succeed(
-                    "restore",
-                    "run",
-                    "-c",
-                    "prod",
-                    "--to-revision",
-                    end,
-                    "--to-file",
-                    file.toString());
+                    "restore", "run", "-c", "prod", "--latest", "--to-file", file.toString());
             etcd.restore(file);
 
             assertThat(prod.live()).isEqualTo(data);

@@ -279,9 +279,8 @@ class TakeoverIT {
         var lineage = first.lineage();
         etcd.recreate();
 
-        var run = next.succeed(adopt("--trust", signer(old)));
-
-        assertThat(run.err()).contains("earlier data is in lineage " + lineage);
+        var run = next.run(adopt("--trust", signer(old))).expect(3);
+        assertThat(run.err()).contains("restore run -c prod --latest");
         next.succeed("backup", "verify", "--all", "-c", "prod");
         elsewhere("--to-revision", lineage + "@2", "--trust", signer(run)).expect(0);
     }

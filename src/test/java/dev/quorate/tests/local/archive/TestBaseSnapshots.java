@@ -46,7 +46,7 @@ record TestBaseSnapshots(ArchiverContext context, HistoryLedger own) implements 
                         context.key(),
                         new ChainKeys(new StoredClusterState(context.root()), context.recipients()),
                         new EvidenceCollector.Situation(
-                                lineage, lineages, false, true, false, findings));
+                                lineage, lineages, false, false, true, false, findings));
         var file = Files.createTempFile(context.root(), "base", ".db");
         try {
             for (var endpoint : context.sources().inOrder()) {

@@ -12,8 +12,10 @@ import dev.quorate.app.backup.StoreChoice;
 import dev.quorate.app.status.IncompleteLifecycle;
 import dev.quorate.app.takeover.InheritedBackups;
 import dev.quorate.app.takeover.ManagerTakeover;
+import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.history.HistoryLedger;
+import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.io.DurableFiles;
@@ -28,7 +30,6 @@ import dev.quorate.manager.spec.value.StoreAddress;
 import dev.quorate.manager.state.directory.SettingsGate;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,27 +101,18 @@ public final class AdoptionPlanner {
     /// An adoption that has passed its checks.
     ///
     /// @param secrets the credentials to save in the state directory, by file
-    /// @param abandonedClusterId the etcd cluster that would no longer be backed up, because the
-    ///   new endpoints belong to another one. The operator must confirm this by name.
+    /// @param abandonsCluster whether the backups are of another etcd cluster, which may still be
+    ///   running and would no longer be backed up. The operator must confirm this by name.
     public record Plan(
             Summary summary,
             Baseline baseline,
             AdoptedSpec spec,
             Map<Path, String> secrets,
             List<SpecDiff.Change> weakenings,
-            Optional<ClusterId> abandonedClusterId) {
+            boolean abandonsCluster) {
         /// Returns what the new key of a takeover would endorse.
         public Optional<EndorsementScan.Summary> endorsement() {
             return baseline.takeover().map(InheritedBackups::endorsement);
-        }
-
-        /// Returns whether a takeover continues backups that were made of an etcd with another
-        /// cluster ID.
-        public boolean takesOverAnotherEtcd() {
-            return baseline.takeover()
-                    .flatMap(InheritedBackups::lineage)
-                    .filter(last -> !last.clusterId().equals(summary.clusterId()))
-                    .isPresent();
         }
 
         /// Returns whether the spec of a registered cluster changes, under the same signing key.
@@ -218,18 +210,29 @@ public final class AdoptionPlanner {
         registry.adoptedBefore(spec.name()).ifPresent(IncompleteLifecycle::requireNotRestoring);
         ConnectionCheck.Result etcd;
         try (var _ = progress.task("Connecting to etcd")) {
-            etcd = connect(spec.access(), secrets);
+            ScratchDirectory scratch = ScratchDirectory.at(clusters.managerState().scratch());
+            etcd =
+                    withSecrets(
+                            spec.access(),
+                            secrets,
+                            staged ->
+                                    etcdChecks.keyspace(
+                                            staged, etcdChecks.connection(staged), scratch));
         }
         if (trust.isEmpty()) {
             existing.check(spec, trust, progress);
         }
         List<String> warnings = warnings(spec, etcd, baseline);
 
-        Optional<ClusterId> abandoned = abandonedClusterId(baseline, spec, etcd);
-        abandoned.ifPresent(id ->
-                warnings.add(
-                        "the endpoints belong to another etcd cluster (ID %016x); the one that is backed up as \"%s\" (ID %s) gets no more backups, and retention deletes its existing ones in time"
-                                .formatted(etcd.clusterId(), spec.name(), id)));
+        Optional<ClusterId> other = otherClusterId(baseline, etcd);
+        other.ifPresent(id -> warnings.add(describeReplacement(id, etcd)));
+        // The owner has re-created a cluster that is still at the same endpoints.
+        boolean recreated =
+                baseline.active()
+                        && takeover.isEmpty()
+                        && spec.access()
+                                .endpoints()
+                                .equals(baseline.connection().orElseThrow().endpoints());
         var plan =
                 new Plan(
                         summary(spec, etcd, baseline.changesTo(spec), warnings),
@@ -237,7 +240,7 @@ public final class AdoptionPlanner {
                         spec,
                         secrets,
                         weakenings(RepairOptIn.before(registry, spec), baseline),
-                        abandoned);
+                        other.isPresent() && !recreated);
         if (plan.updates()) {
             try (Cluster cluster = clusters.open(spec.name())) {
                 claims.requireCurrent(cluster, progress);
@@ -267,18 +270,55 @@ public final class AdoptionPlanner {
         return SpecDiff.oncePerField(found);
     }
 
-    /// Returns the ID of the adopted cluster if the new endpoints lead to another one. A cluster
-    /// that its owner has re-created at the same endpoints is not abandoned.
-    private Optional<ClusterId> abandonedClusterId(
-            Baseline baseline, AdoptedSpec spec, ConnectionCheck.Result etcd) throws IOException {
-        List<URI> endpoints = spec.access().endpoints();
-        if (!baseline.active()
-                || endpoints.equals(baseline.connection().orElseThrow().endpoints())) {
+    /// Returns whether a connection leads to another etcd cluster than the one in the backups. If
+    /// it fails, the answer is no, and [#plan] reports the cause.
+    ///
+    /// @param secrets see [#plan]
+    public boolean isAnotherEtcd(
+            Baseline baseline, ExternalSpec connection, Map<Path, String> secrets)
+            throws IOException, InterruptedException {
+        if (backedUpClusterId(baseline).isEmpty()) {
+            return false;
+        }
+        try {
+            return otherClusterId(
+                            baseline, withSecrets(connection, secrets, etcdChecks::connection))
+                    .isPresent();
+        } catch (OperatorException _) {
+            return false;
+        }
+    }
+
+    /// Returns the ID of the cluster in the backups, if etcd has another one. A new etcd on the old
+    /// addresses can have the same ID, and only its first backup shows that.
+    private Optional<ClusterId> otherClusterId(Baseline baseline, ConnectionCheck.Result etcd)
+            throws IOException {
+        return backedUpClusterId(baseline)
+                .filter(id -> !id.equals(new ClusterId(etcd.clusterId())));
+    }
+
+    private Optional<ClusterId> backedUpClusterId(Baseline baseline) throws IOException {
+        if (baseline.takeover().isPresent()) {
+            return baseline.takeover().get().lineage().map(LineageManifest::clusterId);
+        }
+        if (baseline.stored().isEmpty()) {
             return Optional.empty();
         }
-        return HistoryLedger.current(clusters.managerState().clusterDirectory(spec.name()))
-                .map(last -> last.lineage().clusterId())
-                .filter(id -> !id.equals(new ClusterId(etcd.clusterId())));
+        return HistoryLedger.current(clusters.managerState().clusterDirectory(baseline.name()))
+                .map(last -> last.lineage().clusterId());
+    }
+
+    /// Says what [LostHistory] will decide, as far as the revision shows it.
+    private static String describeReplacement(ClusterId backedUp, ConnectionCheck.Result etcd) {
+        String effect =
+                LostHistory.showsRestore(etcd.revision())
+                        ? "this one was restored, so its backups become the latest, and retention"
+                                + " deletes the existing ones in time"
+                        : "unless this one continues their data, the existing backups stay the"
+                                + " latest and are retained until you restore them or accept the"
+                                + " loss";
+        return "the backups are of another etcd cluster (ID %s, not %016x), which gets no more backups; %s"
+                .formatted(backedUp, etcd.clusterId(), effect);
     }
 
     private List<String> warnings(AdoptedSpec spec, ConnectionCheck.Result etcd, Baseline baseline)
@@ -362,9 +402,15 @@ public final class AdoptionPlanner {
                 .isEmpty();
     }
 
-    /// Checks the connection to etcd. New secrets are in temporary files, so that a failed check
-    /// leaves nothing behind.
-    private ConnectionCheck.Result connect(ExternalSpec spec, Map<Path, String> secrets)
+    private interface Check {
+        ConnectionCheck.Result run(ExternalSpec connection)
+                throws IOException, InterruptedException;
+    }
+
+    /// Runs a check of the connection to etcd. New secrets are in temporary files, so that a failed
+    /// check leaves nothing behind.
+    private ConnectionCheck.Result withSecrets(
+            ExternalSpec spec, Map<Path, String> secrets, Check check)
             throws IOException, InterruptedException {
         var temporary = new HashMap<Path, Path>();
         UnaryOperator<Path> staged = file -> temporary.getOrDefault(file, file);
@@ -375,11 +421,7 @@ public final class AdoptionPlanner {
                 DurableFiles.replaceWithoutSync(
                         file, secret.getValue().getBytes(StandardCharsets.UTF_8));
             }
-            ExternalSpec connection = spec.withoutHosts().withFiles(staged);
-            return etcdChecks.keyspace(
-                    connection,
-                    etcdChecks.connection(connection),
-                    ScratchDirectory.at(clusters.managerState().scratch()));
+            return check.run(spec.withoutHosts().withFiles(staged));
         } catch (OperatorException failed) {
             String problem = failed.problem();
             for (var file : temporary.entrySet()) {

@@ -45,6 +45,25 @@ public record Baseline(
         return signed.flatMap(Baseline::connectionOf).map(Baseline::withoutLocalReferences);
     }
 
+    /// Returns what may still be true of [#connection] if an installer has built another etcd on
+    /// other nodes: the credentials and the kind of installation.
+    public Optional<ExternalSpec> connectionWithoutNodes() {
+        return connection()
+                .map(spec ->
+                        spec.withoutHosts()
+                                .withInstallation(spec.installation(), Optional.empty()));
+    }
+
+    /// Returns whether a connection has a host, or else an endpoint, that [#connection] lacks.
+    public boolean lacksNodeOf(ExternalSpec other) {
+        ExternalSpec known = connection().orElseThrow();
+        if (other.hosts().isEmpty() || known.hosts().isEmpty()) {
+            return !known.endpoints().containsAll(other.endpoints());
+        }
+        List<String> addresses = known.hosts().stream().map(HostSpec::address).toList();
+        return !other.hosts().stream().map(HostSpec::address).allMatch(addresses::contains);
+    }
+
     /// Returns empty for the spec of a managed cluster, whose backups an adoption may continue.
     private static Optional<ExternalSpec> connectionOf(ClusterSpec spec) {
         return switch (spec) {

@@ -92,27 +92,29 @@ public final class NodeDiscovery {
     }
 
     public NodeDiscovery(Clusters clusters, Baseline baseline) throws IOException {
-        this.clusters = clusters;
-        this.cluster = baseline.name();
-        this.active = baseline.active();
-        this.state = clusters.managerState().clusterDirectory(cluster);
-        this.adopted = baseline.connection();
+        this(clusters, baseline.name(), baseline.active(), baseline.connection());
     }
 
-    /// Returns the settings for all nodes, or empty if there are none. The hosts and endpoints in
-    /// force stay, unless their node has moved.
+    private NodeDiscovery(
+            Clusters clusters, String cluster, boolean active, Optional<ExternalSpec> adopted)
+            throws IOException {
+        this.clusters = clusters;
+        this.cluster = cluster;
+        this.active = active;
+        this.state = clusters.managerState().clusterDirectory(cluster);
+        this.adopted = adopted;
+    }
+
+    /// Reads the settings of etcd on the nodes.
     ///
     /// @param local whether this machine is a node
     /// @param remote the nodes to reach over SSH
-    public Optional<Found> discover(boolean local, List<SshTarget> remote) throws IOException {
+    public void discover(boolean local, List<SshTarget> remote) throws IOException {
+        // An earlier call may have failed halfway.
+        nodes.clear();
         if (local) {
             var found = new EtcdDiscovery(Path.of("/")).discover();
             nodes.add(new Node(Optional.empty(), new MachineFiles.Local(), found));
-            if (remote.isEmpty()
-                    && !found.spec().restorableOnHosts()
-                    && found.spec().rancher().isEmpty()) {
-                return Optional.of(found);
-            }
         }
         var known = remote.stream().map(this::adoptedHost).flatMap(Optional::stream).toList();
         for (var target : remote) {
@@ -128,7 +130,30 @@ public final class NodeDiscovery {
                                     target.host(),
                                     Subcommand.HOST_TRUST.with("--ssh", SshTarget.list(remote))));
         }
-        return nodes.isEmpty() ? Optional.empty() : Optional.of(combined());
+    }
+
+    /// Returns the settings for all nodes, or empty if there are none. The hosts and endpoints in
+    /// force stay, unless their node has moved.
+    public Optional<Found> found() throws IOException {
+        if (nodes.isEmpty()) {
+            return Optional.empty();
+        }
+        Node first = nodes.getFirst();
+        ExternalSpec spec = first.found().spec();
+        if (nodes.size() == 1
+                && first.ssh().isEmpty()
+                && !spec.restorableOnHosts()
+                && spec.rancher().isEmpty()) {
+            return Optional.of(first.found());
+        }
+        return Optional.of(combined());
+    }
+
+    /// Like [#found], but as if no settings were in force.
+    public Optional<Found> foundAlone() throws IOException {
+        var alone = new NodeDiscovery(clusters, cluster, false, Optional.empty());
+        alone.nodes.addAll(nodes);
+        return alone.found();
     }
 
     private Optional<HostSpec> adoptedHost(SshTarget target) {

@@ -115,7 +115,7 @@ public record WindowInfo(
         var latest = Optional.<LineageId>empty();
         if (decided) {
             ranges(main).forEach(items::addLast);
-            latest = window.latest().map(RecoveryWindow.Range::lineage);
+            latest = main.latest().map(RecoveryWindow.Range::lineage);
         } else {
             var listed = items.stream().map(item -> item.revisions().lineage()).toList();
             ranges(main).stream()

@@ -38,9 +38,25 @@ public final class AcceptanceService {
         return history().openGaps(cluster.clock().instant());
     }
 
-    /// Returns the newest backup if only its key count keeps it from being selected.
+    /// Returns the newest backup if only the lack of an acceptance keeps it from being selected.
     public Optional<Backup> awaitingAcceptance() throws IOException {
         return history().backups().awaitingAcceptance(trusted());
+    }
+
+    /// A history that the cluster has lost.
+    ///
+    /// @param end its last point, as an argument for `--to-revision`
+    /// @param newest the backup whose acceptance gives it up
+    public record Lost(String end, Backup newest) {}
+
+    /// Returns the history that `--latest` restores, if the cluster no longer has it.
+    public Optional<Lost> lostHistory() throws IOException {
+        StoredHistory history = history();
+        Optional<Backup> newest =
+                history.backups().awaitingAcceptance(trusted()).filter(Backup::lostHistory);
+        return newest.flatMap(backup ->
+                history.latest()
+                        .map(range -> new Lost(range.lineage() + "@" + range.last(), backup)));
     }
 
     private StoredHistory history() throws IOException {
@@ -74,9 +90,9 @@ public final class AcceptanceService {
 
     /// Returns the backup with this ID or ID prefix.
     ///
-    /// @throws OperatorException [ErrorCode#UNSAFE] if it would be unusable even with an accepted
-    ///   key count
-    public Backup findKeyCount(String id) throws IOException {
+    /// @throws OperatorException [ErrorCode#UNSAFE] if it would be unusable even once it is
+    ///   accepted
+    public Backup findAcceptable(String id) throws IOException {
         Backup backup;
         try (var opened = ClusterStore.open(stores, cluster)) {
             backup = opened.repository().catalog().find(id, trusted());
@@ -89,7 +105,7 @@ public final class AcceptanceService {
                             .findFirst()
                             .orElse("it is corrupt, imported, or not signed by this cluster's key");
             throw ErrorCode.UNSAFE.error(
-                    "cannot accept backup %s, because only a key count can be accepted: %s"
+                    "cannot accept backup %s, because only a key count or a lost history can be accepted: %s"
                             .formatted(backup.id(), cause),
                     Subcommand.BACKUP_SHOW.on(cluster.name()).with(backup.id()));
         }
@@ -98,7 +114,7 @@ public final class AcceptanceService {
 
     /// Makes a backup selectable, and thereby the one whose key count later backups are compared
     /// with.
-    public void acceptKeyCount(Backup backup, Caller caller, ProgressListener progress)
+    public void accept(Backup backup, Caller caller, ProgressListener progress)
             throws IOException, InterruptedException {
         try (var opened = ClusterStore.open(stores, cluster)) {
             var acceptance =
@@ -107,8 +123,16 @@ public final class AcceptanceService {
             opened.repository().record(acceptance, cluster.pki().signer());
             LatestBackup.update(cluster.state(), opened.repository().catalog());
         }
-        journal("the key count of backup %s was accepted".formatted(backup.id()), caller);
-        refreshStatus(progress);
+        if (backup.lostHistory()) {
+            journal(
+                    "the loss of the history before backup %s was accepted".formatted(backup.id()),
+                    caller);
+            // Status reports the loss until the next listing.
+            var _ = inventory.scan();
+        } else {
+            journal("the key count of backup %s was accepted".formatted(backup.id()), caller);
+            refreshStatus(progress);
+        }
     }
 
     private void journal(String message, Caller caller) throws IOException {

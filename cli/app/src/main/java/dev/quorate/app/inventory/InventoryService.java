@@ -144,13 +144,11 @@ public final class InventoryService {
         }
     }
 
-    /// Returns the current lineage if the cluster lost all or part of the history before it.
+    /// Returns the current lineage if the cluster has or may have lost writes before it.
     public Optional<CurrentLineage> afterLostHistory() throws IOException {
         return HistoryLedger.current(cluster.state())
                 .filter(lineage ->
-                        lineage.lost().isPresent()
-                                || lineage.previous().isPresent()
-                                || lineage.unverified().isPresent());
+                        lineage.previous().isPresent() || lineage.unverified().isPresent());
     }
 
     public void acceptLoss(StoreInventory scanned, Optional<CurrentLineage> history, Caller caller)

@@ -1,6 +1,7 @@
 package dev.quorate.app.jobs;
 
 import dev.quorate.Problem;
+import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.app.BuildVersion;
@@ -56,13 +57,21 @@ record SnapshotJob(StoreOpener stores, InstantSource clock) implements Job {
     static Outcome outcome(Result captured) {
         var manifest = captured.manifest();
         if (manifest.suspect()) {
-            return Outcome.warning(
-                    "backup %s is suspect: %s"
-                            .formatted(manifest.id(), manifest.suspicions().getFirst()),
+            Remedy remedy =
                     Subcommand.BACKUP_SHOW
                             .on(manifest.cluster())
                             .with(manifest.id())
-                            .then(manifest.acceptKeyCount()));
+                            .then(manifest.acceptLoss());
+            if (manifest.lostHistory()) {
+                remedy =
+                        Subcommand.CLUSTER_STATUS
+                                .on(manifest.cluster())
+                                .comment("prints the restore command");
+            }
+            return Outcome.warning(
+                    "backup %s is suspect: %s"
+                            .formatted(manifest.id(), manifest.suspicions().getFirst()),
+                    remedy);
         }
         var damaged = captured.corruptSource();
         if (damaged.isPresent()) {

@@ -670,19 +670,21 @@ public final class InPlacePlanner implements Closeable {
                 order,
                 data.source(),
                 data.choice(),
-                discards(request, revision),
+                discards(request, data),
                 v2Check().loss(request));
     }
 
-    private Optional<Discards> discards(Request request, long revision)
+    private Optional<Discards> discards(Request request, SelectedData data)
             throws IOException, InterruptedException {
-        if (cluster.options().fromCluster().isPresent()) {
+        boolean afterLoss =
+                data.named().isPresent() && data.source().sources().isBeforeLoss(data.point());
+        if (cluster.options().fromCluster().isPresent() || afterLoss) {
             return Optional.of(Discards.everything(cluster.handle(), view));
         }
         return Discards.of(
                 cluster.record(),
                 request,
-                revision,
+                data.point().revision(),
                 reachedRevision(),
                 QuorumStarter.hasQuorum(view));
     }

@@ -16,6 +16,9 @@ import dev.quorate.app.rescue.SurvivorCopy;
 import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.LostHistory;
+import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.log.RecoveryWindow;
 import dev.quorate.backup.repository.Successions.Replacement;
 import dev.quorate.backup.status.SpoolState;
 import dev.quorate.manager.control.Cluster;
@@ -160,11 +163,34 @@ record RecoverySourceSelector(
     /// The backups that the trusted key covers.
     ///
     /// @param replaced present if another key says that it has continued them
-    private record Stored(RecoverySource source, Optional<Replacement> replaced) {
+    /// @param lostHistory the revision of `--latest`, if the source is of a cluster that has lost
+    ///   it
+    private record Stored(
+            RecoverySource source, Optional<Replacement> replaced, Optional<Long> lostHistory) {
         static Stored unreadable(String location, OperatorException failed) {
             return new Stored(
                     RecoverySource.unusable(RecoverySource.BACKUP, location, failed.problem()),
+                    Optional.empty(),
                     Optional.empty());
+        }
+
+        /// Moves the data of an empty cluster that has the old ID into that cluster's lineage, so
+        /// that the restored data stays suspect. A log shows only the ID, so the revision must
+        /// decide.
+        RecoverySource.Usable withTrueLineage(RecoverySource.Usable data) {
+            if (lostHistory.isEmpty()) {
+                return data;
+            }
+            RecoverySource.Usable empty = source.ifUsable().orElseThrow();
+            LineageId lineage = empty.point().lineage();
+            boolean isEarlierData =
+                    LostHistory.lostMost(empty.revision(), lostHistory.get())
+                            && !LostHistory.lostMost(data.revision(), lostHistory.get());
+            if (isEarlierData || !lineage.clusterId().equals(data.point().lineage().clusterId())) {
+                return data;
+            }
+            return new RecoverySource.Usable(
+                    data.source(), data.revision(), new Point(data.point().target(), lineage));
         }
     }
 
@@ -203,7 +229,10 @@ record RecoverySourceSelector(
                             survivors.read(
                                     state.incarnation(), usual, backups.revision().orElse(0L)));
             sources.add(backups);
-            var selected = SourceChoice.select(sources, from).flatMap(RecoverySource::ifUsable);
+            var selected =
+                    SourceChoice.select(sources, from)
+                            .flatMap(RecoverySource::ifUsable)
+                            .map(stored::withTrueLineage);
             boolean losesNothing = selected.isPresent() && survivors.haveEveryWrite();
             if (stored.replaced().isPresent() && from.equals(Wanted.BEST) && !losesNothing) {
                 throw newerBackupsMayExist(stored.replaced().get());
@@ -346,12 +375,18 @@ record RecoverySourceSelector(
     private Stored readStore(Survivors survivors) throws IOException, InterruptedException {
         try (var scope = cluster.options().openBackups(repositories, cluster.handle().name());
                 var _ = cluster.progress().task("Reading the backup store")) {
-            RecoverySource source = backups(scope, survivors);
+            StoredHistory all = scope.allBranches();
+            RecoverySource source = backups(scope, all, survivors);
+            Optional<Long> lostHistory =
+                    source.point()
+                            .filter(point -> all.backups().isLost(point.lineage(), all.trusted()))
+                            .flatMap(_ -> all.latest())
+                            .map(RecoveryWindow.Range::last);
             Optional<Replacement> replaced = scope.replacedKey();
             if (replaced.isPresent() && source.problem().isEmpty()) {
                 source = source.withProblem("another key may have signed newer backups");
             }
-            return new Stored(source, replaced);
+            return new Stored(source, replaced, lostHistory);
         }
     }
 
@@ -359,14 +394,13 @@ record RecoverySourceSelector(
     /// when its owner rebuilds it, so one incarnation can have the lineages of several clusters.
     ///
     /// @param survivors show the lineage of the members' data, if any was readable
-    private RecoverySource backups(BackupScope scope, Survivors survivors)
+    private RecoverySource backups(BackupScope scope, StoredHistory all, Survivors survivors)
             throws IOException, InterruptedException {
 
         var location = scope.address().toString();
-        var all = scope.allBranches();
         var catalog = all.backups();
         var history = scope.select(all).history();
-        var own =
+        var written =
                 survivors
                         .lineage(state.incarnation())
                         .or(() ->
@@ -383,6 +417,14 @@ record RecoverySourceSelector(
                                         .filter(lineage -> lineage.isOf(state.incarnation()))
                                         .findFirst())
                         .map(history::lastDescendant);
+        boolean unknown =
+                survivors.lineage(state.incarnation()).isEmpty() && state.backup().isEmpty();
+        // Nothing is left of an empty cluster that has replaced the real one, so nothing speaks for
+        // it.
+        Optional<LineageId> own =
+                unknown && catalog.afterLostHistory(all.trusted()).isPresent()
+                        ? history.latest().map(RecoveryWindow.Range::lineage)
+                        : written;
         // A daemon may have taken a restored StatefulSet for a successor of the old data.
         long restoredFrom =
                 cluster.record()

@@ -15,6 +15,7 @@ import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.BranchSelector;
 import dev.quorate.backup.history.Branches;
+import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.kubernetes.ObjectDecoder;
 import dev.quorate.backup.log.ChangeLog;
@@ -225,6 +226,19 @@ public final class RestoreFacts implements SnapshotHistorySearch {
         return Math.max(
                 highestStoredOrLive(),
                 RelatedClusters.of(scope.managerState(), scope.name()).highestRevision());
+    }
+
+    /// Returns whether a point is from before the cluster lost its history, as its last backup or
+    /// its revision shows. The cluster's present data is then no continuation of that point.
+    public boolean isBeforeLoss(RestorePoint point) {
+        if (point.lineage().imported()
+                || catalog.backups().isLost(point.lineage(), catalog.trusted().orElseThrow())) {
+            return false;
+        }
+        return catalog.backups().afterLostHistory(catalog.trusted().orElseThrow()).isPresent()
+                || live.filter(LiveRevision::certain)
+                        .filter(now -> LostHistory.lostMost(now.revision(), point.revision()))
+                        .isPresent();
     }
 
     /// Returns whether the backups are of a cluster in the state that has a running member.

@@ -134,7 +134,7 @@ public final class RunbookService {
             var branches = Branches.of(scope.allBranches());
             var history = scope.ownLineage().map(branches::seenFrom).orElseGet(branches::main);
             var catalog = history.backups();
-            var window = history.window();
+
             return new RunbookFacts.Backups(
                     Optional.of(scope.address()),
                     catalog.backups().stream()
@@ -143,7 +143,7 @@ public final class RunbookService {
                                     RepositorySummary.newestAt(
                                             clock.instant(),
                                             backup -> backup.manifest().takenAt())),
-                    window.latest(),
+                    history.latest(),
                     catalog.drills().stream().findFirst(),
                     Optional.empty());
         } catch (OperatorException failed) {

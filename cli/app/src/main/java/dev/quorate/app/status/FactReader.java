@@ -262,6 +262,7 @@ public record FactReader(
                 ArchiveWatermark.read(state),
                 findings.map(HistoryFindings::branches).orElse(List.of()),
                 findings.map(HistoryFindings::mismatches).orElse(List.of()),
+                findings.flatMap(HistoryFindings::lost),
                 DataComparison.file(state).readIfValid(),
                 ReturnedCopies.read(state, view),
                 mostVoters(spec));

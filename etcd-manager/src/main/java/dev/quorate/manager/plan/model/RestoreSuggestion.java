@@ -4,6 +4,7 @@ import dev.quorate.Remedy;
 import dev.quorate.RemedyRenderer;
 import dev.quorate.RemedyStep;
 import dev.quorate.Subcommand;
+import dev.quorate.manager.spec.Capability;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.DnsLabel;
 
@@ -15,6 +16,23 @@ public final class RestoreSuggestion {
     public static RemedyRenderer rendererFor(ClusterSpec spec) {
         return RemedyRenderer.at(RemedyStep.Place.SERVER_WITHOUT_UNIT)
                 .encrypted(!spec.backup().recipients().isEmpty());
+    }
+
+    /// Returns the commands that restore the backups into a running cluster that has lost its data.
+    public static Remedy afterLoss(ClusterSpec spec) {
+        Remedy restore = Subcommand.RESTORE_RUN.on(spec.name()).with("--latest");
+        if (spec.can(Capability.REPLACE_DATA)) {
+            restore = restore.with("--in-place").comment("restores the data from before the loss");
+        } else {
+            restore =
+                    restore.with("--to-file", spec.name() + ".db")
+                            .comment("saves the data from before the loss")
+                            .then(
+                                    Subcommand.DR_RUNBOOK
+                                            .on(spec.name())
+                                            .comment("shows how to restore that file"));
+        }
+        return rendererFor(spec).render(restore);
     }
 
     /// Returns the command that plans a restore of the latest point. For a cluster on servers it

@@ -3,6 +3,7 @@ package dev.quorate.restore.simulation.history;
 import dev.quorate.Clock;
 import dev.quorate.backup.capture.SnapshotBackup;
 import dev.quorate.backup.catalog.Manifest;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.history.HistoryFindings;
@@ -40,6 +41,7 @@ final class Node {
     private boolean stateIsNew;
     private boolean rolledBack;
     private Path stateDirectory;
+    private boolean everRolledBack;
     private Cluster cluster;
     private Optional<ModelDaemon> daemon = Optional.empty();
 
@@ -78,6 +80,7 @@ final class Node {
         clone.writer = writer;
         clone.stateIsNew = stateIsNew;
         clone.rolledBack = rolledBack || revisionsBehind > 0;
+        clone.everRolledBack = everRolledBack || revisionsBehind > 0;
         return clone;
     }
 
@@ -123,6 +126,7 @@ final class Node {
     void rollBack(int revisions) {
         etcd.data = world.fork(etcd.data, revisions);
         rolledBack = true;
+        everRolledBack |= revisions > 0;
     }
 
     /// Stores the current data in this node's way, and reads what others have stored.
@@ -213,6 +217,14 @@ final class Node {
                                     manifest.lineage(),
                                     reason,
                                     manifest.suspicions()));
+            if (manifest.lostHistory() && (everRolledBack || etcd.alone.isPresent())) {
+                // The histories are so short that a rollback often passes the first backup.
+                world.log("  the operator accepts the loss");
+                world.repository()
+                        .record(
+                                Suspicion.Acceptance.of(manifest, "test", world.instant()),
+                                cluster.pki().signer());
+            }
             return manifest;
         }
     }
@@ -232,6 +244,8 @@ final class Node {
     /// Returns what status reports. Without a daemon, nothing is recorded until there is a finding.
     HistoryFindings findings() throws IOException {
         return HistoryLedger.findings(cluster.state())
-                .orElse(new HistoryFindings(1, world.instant(), List.of(), List.of()));
+                .orElse(
+                        new HistoryFindings(
+                                1, world.instant(), List.of(), List.of(), Optional.empty()));
     }
 }

@@ -76,6 +76,7 @@ public record ClusterFacts(
             Optional<ArchiveWatermark> archived,
             List<BranchSummary> branches,
             List<HistoryFindings.Mismatch> mismatches,
+            Optional<HistoryFindings.Loss> lost,
             Optional<DataComparison> comparison,
             ReturnedCopies returned,
             int mostVoters) {

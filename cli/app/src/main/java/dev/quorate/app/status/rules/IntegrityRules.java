@@ -10,17 +10,19 @@ import dev.quorate.app.status.model.DataComparison;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.Branch;
 import dev.quorate.backup.history.CurrentLineage;
-import dev.quorate.backup.history.CurrentLineage.Point;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.HistoryFindings.BranchSummary;
+import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
 import dev.quorate.backup.status.ReturnedCopies;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+import dev.quorate.manager.plan.model.RestoreSuggestion;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.Capability;
 
+import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -222,52 +224,43 @@ final class IntegrityRules {
     }
 
     static Optional<Condition> historyLost(ClusterFacts facts) {
-        if (facts.history().lineage().isEmpty()) {
-            return Optional.empty();
+        Optional<HistoryFindings.Loss> recorded = facts.history().lost();
+        if (recorded.isPresent()) {
+            HistoryFindings.Loss loss = recorded.get();
+            if (restoredSince(facts, loss.since())) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    lost(facts, loss.revision(), Subcommand.BACKUP_ACCEPT_LOSS)
+                            .withSince(loss.since()));
         }
-        CurrentLineage lineage = facts.history().lineage().get();
-        Optional<Point> lost = lineage.lost().or(() -> lostSinceBackup(facts, lineage.lineage()));
-        if (lost.isEmpty() || restoredSince(facts, lineage)) {
-            return Optional.empty();
-        }
-        long revision = facts.view().revision();
-        Subcommand keep = Subcommand.BACKUP_NOW;
-        boolean recorded = lineage.lost().isPresent();
-        if (recorded) {
-            keep = Subcommand.BACKUP_ACCEPT_LOSS;
-        }
-        String message =
-                "the cluster lost its data: it was restored or re-created outside Quorate and is at revision %s, but the backups reach revision %d"
-                        .formatted(revision > 0 ? revision : "unknown", lost.get().revision());
-        Remedy remedy =
-                Subcommand.RESTORE_RUN
-                        .on(facts.name())
-                        .with(
-                                "--to-revision",
-                                lost.get().text(),
-                                "--to-file",
-                                "%s.db".formatted(facts.name()))
-                        .comment("saves the data from before the loss")
-                        .then(
-                                Subcommand.DR_RUNBOOK
-                                        .on(facts.name())
-                                        .comment("shows how to restore that file"))
-                        .or(keep.on(facts.name()).comment("only if the rollback was intended"));
-        Condition condition = Condition.of(Reason.HISTORY_LOST, message).withRemedy(remedy);
-        return Optional.of(recorded ? condition.withSince(lineage.since()) : condition);
+        return facts.history()
+                .lineage()
+                .filter(lineage -> !restoredSince(facts, lineage.since()))
+                .flatMap(lineage -> lostSinceBackup(facts, lineage.lineage()))
+                .map(backedUp -> lost(facts, backedUp, Subcommand.BACKUP_NOW));
+    }
+
+    /// @param keep the first step toward keeping the present data
+    private static Condition lost(ClusterFacts facts, long backedUp, Subcommand keep) {
+        return Condition.of(Reason.HISTORY_LOST, LostHistory.describe(backedUp))
+                .withRemedy(
+                        RestoreSuggestion.afterLoss(facts.spec())
+                                .or(
+                                        keep.on(facts.name())
+                                                .comment(
+                                                        "only if the earlier data is not needed")));
     }
 
     /// Returns whether an in-place restore is later than the start of the lineage. Until its first
     /// backup, an in-place restore is not in the record of the lineage.
-    private static boolean restoredSince(ClusterFacts facts, CurrentLineage lineage) {
-        return facts.record()
-                .inPlace()
-                .filter(last -> last.at().isAfter(lineage.since()))
-                .isPresent();
+    private static boolean restoredSince(ClusterFacts facts, Instant start) {
+        return facts.record().inPlace().filter(last -> last.at().isAfter(start)).isPresent();
     }
 
-    /// Finds a loss that no backup has recorded yet. A member without quorum may only be behind.
-    private static Optional<Point> lostSinceBackup(ClusterFacts facts, LineageId lineage) {
+    /// Returns the last backed-up revision after a loss that no backup has recorded yet. A member
+    /// without quorum may only be behind.
+    private static Optional<Long> lostSinceBackup(ClusterFacts facts, LineageId lineage) {
         ClusterView view = facts.view();
         if (facts.can(Capability.GUARD_HISTORY)
                 || view.answers().stream().noneMatch(Answered::linearizable)) {
@@ -289,8 +282,8 @@ final class IntegrityRules {
                                 mark.lineage().equals(lineage) && !facts.backups().archiving())
                         .map(ArchiveWatermark::revision)
                         .orElse(0L);
-        return Optional.of(new Point(lineage, Math.max(snapshot, archived)))
-                .filter(end -> end.lostAt(view.revision()));
+        return Optional.of(Math.max(snapshot, archived))
+                .filter(end -> LostHistory.lostMost(view.revision(), end));
     }
 
     /// Reports a recent change of lineage that no in-place restore explains. A rollback discards
@@ -300,7 +293,7 @@ final class IntegrityRules {
             return Optional.empty();
         }
         CurrentLineage lineage = facts.history().lineage().get();
-        if (restoredSince(facts, lineage)
+        if (restoredSince(facts, lineage.since())
                 || !facts.now().isBefore(lineage.since().plus(CurrentLineage.REPORTED))) {
             return Optional.empty();
         }

@@ -64,6 +64,7 @@ final class ProtectionRules {
                         && backups.createdAt().plus(FIRST_BACKUP_WAIT).isBefore(facts.now());
         if (backups.newest().isPresent()
                 || !(hadBackup || overdue)
+                || facts.history().lost().isPresent()
                 || StoreRules.objectsMissing(facts).isPresent()) {
             return Optional.empty();
         }

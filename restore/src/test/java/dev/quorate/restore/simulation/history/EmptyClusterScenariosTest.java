@@ -1,0 +1,72 @@
+package dev.quorate.restore.simulation.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.backup.format.LineageId;
+import dev.quorate.backup.history.HistoryFindings;
+import dev.quorate.backup.history.StoredHistory;
+import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
+import dev.quorate.backup.store.BackupStore;
+
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/// Tests a daemon that finds an empty etcd at the endpoints of its cluster, and keeps archiving.
+class EmptyClusterScenariosTest {
+
+    @TempDir private Path directory;
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void neitherStoreLosesTheArchiveOrItsLatestPoint(boolean sameId, boolean keepsState)
+            throws Exception {
+        try (var world = new HistoryWorld(directory, 1, true, store -> store)) {
+            Node node = world.addProduction();
+            node.archive();
+            node.write(4);
+            node.archive();
+            node.stopDaemon();
+            SmallEtcd real = node.etcd.data;
+            LineageId lineage = node.lineage().orElseThrow();
+            long revision = node.revision();
+            StoredHistory before = world.stored(world.primary);
+
+            node.etcd.data = world.emptyHistory();
+            node.etcd.clusterId += sameId ? 0 : 1;
+            for (int month = 0; month < 4; month++) {
+                world.pass(Duration.ofDays(30));
+                if (!keepsState) {
+                    node.loseState();
+                }
+                node.write(7);
+                node.archive();
+                node.write(2);
+                node.archive();
+                node.compact();
+                node.backUp();
+            }
+            world.copyToSecondary();
+
+            assertThat(node.revision()).isGreaterThan(2 * revision);
+            assertThat(node.findings().lost().map(HistoryFindings.Loss::revision))
+                    .contains(revision);
+            for (BackupStore store : List.of(world.primary, world.secondary)) {
+                world.prune(node, store);
+                StoredHistory after = world.stored(store);
+                assertThat(after.log().segments(lineage))
+                        .isNotEmpty()
+                        .hasSameSizeAs(before.log().segments(lineage));
+                assertThat(after.backups().revisions(lineage))
+                        .isEqualTo(before.backups().revisions(lineage));
+                Restores.Restored latest = Restores.on(node, store).latest();
+                assertThat(latest.revision()).isEqualTo(revision);
+                assertThat(latest.equalsStateOf(real)).isTrue();
+            }
+        }
+    }
+}

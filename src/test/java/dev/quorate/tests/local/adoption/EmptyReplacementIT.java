@@ -1,0 +1,113 @@
+package dev.quorate.tests.local.adoption;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.support.AdoptedRelease;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.ExternalEtcd;
+import dev.quorate.tests.support.InProcessCli;
+import dev.quorate.tests.support.Quorate;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/// Adopts a new etcd on other addresses under the name and the store of a lost cluster.
+class EmptyReplacementIT {
+
+    @RegisterExtension private final Quorate quorate = Quorate.offlineForEachTest();
+
+    @TempDir private Path directory;
+
+    private ExternalEtcd start(String name) throws IOException {
+        return ExternalEtcd.start(
+                AdoptedRelease.VERSION, directory.resolve(name), 1, ExternalEtcd.Transport.PLAIN);
+    }
+
+    private static CommandRun run(InProcessCli cli, String command, Object... arguments) {
+        return cli.run((command.formatted(arguments) + " -c prod").split(" "));
+    }
+
+    private static String text(CommandRun run) {
+        return (run.out() + run.err()).replaceAll("\\s+", " ");
+    }
+
+    @Test
+    void kitAloneLeadsBackToTheDataOfTheLostCluster() throws Exception {
+        Path kit = directory.resolve("prod.kit");
+        Path store = Files.createDirectory(directory.resolve("store"));
+        try (ExternalEtcd lost = start("lost")) {
+            lost.etcdctl("put", "real", "data");
+            var manager = new InProcessCli(directory.resolve("lost-manager"));
+            run(
+                            manager,
+                            "cluster adopt --yes --endpoints %s --store file://%s --recovery-kit"
+                                    + " %s",
+                            lost.urls().getFirst(),
+                            store,
+                            kit)
+                    .expect(0);
+            // `cluster apply` would connect to the host.
+            Files.writeString(
+                    manager.stateRoot().resolve("clusters/prod/cluster.yaml"),
+                    "  hosts: [{name: dead, address: 192.0.2.1, ssh: {host: 127.0.0.1, port:"
+                            + " 1}}]\n",
+                    StandardOpenOption.APPEND);
+            run(manager, "backup now").expect(0);
+        }
+        var laptop = new InProcessCli(quorate.stateRoot());
+        try (ExternalEtcd fresh = start("fresh")) {
+            // It has more keys and revisions than the lost cluster.
+            for (int i = 0; i < 3; i++) {
+                fresh.etcdctl("put", "installer" + i, "value");
+            }
+
+            CommandRun adopted =
+                    run(
+                            laptop,
+                            "cluster adopt --confirm prod --endpoints %s --recovery-kit %s",
+                            fresh.urls().getFirst(),
+                            kit);
+
+            Path file = directory.resolve("prod.db");
+            String restore = "restore run -c prod --latest --to-file %s --recovery-kit " + kit;
+            assertThat(text(adopted.expect(3)))
+                    .contains(
+                            "the backups are of another etcd cluster",
+                            "does not have the data in the backups",
+                            restore.formatted("prod.db"))
+                    .doesNotContain("daemon install");
+            assertThat(laptop.stateRoot().resolve("clusters/prod/cluster.yaml"))
+                    .content()
+                    .doesNotContain("192.0.2.1");
+            assertThat(text(run(laptop, "backup status")))
+                    .contains("next: quorate restore run -c prod --latest");
+
+            assertThat(text(run(laptop, "cluster status").expect(4))).contains("lost its data");
+            run(
+                            laptop,
+                            "restore keys --latest --prefix= --to-file %s --recovery-kit" + " %s",
+                            directory.resolve("keys"),
+                            kit)
+                    .expect(0);
+            assertThat(directory.resolve("keys"))
+                    .content()
+                    .contains("real")
+                    .doesNotContain("installer");
+
+            laptop.run(restore.formatted(file).split(" ")).expect(0);
+            fresh.restore(file);
+
+            assertThat(fresh.etcdctl("get", "", "--prefix"))
+                    .contains("real")
+                    .doesNotContain("installer");
+            assertThat(text(run(laptop, "backup now"))).doesNotContain("suspect");
+            assertThat(text(run(laptop, "cluster status"))).doesNotContain("lost its data");
+        }
+    }
+}

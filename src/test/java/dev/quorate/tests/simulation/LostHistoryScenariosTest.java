@@ -1,0 +1,198 @@
+package dev.quorate.tests.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.spec.ExternalSpec.Installation;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Directories;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Lets the owner install an empty etcd on the addresses of a lost cluster, which gives it the same
+/// ID.
+class LostHistoryScenariosTest {
+
+    private static final String RESTORE = "quorate restore run -c prod --latest --in-place";
+
+    /// Returns the ID of a new backup.
+    private static String backUp(AdoptedStory story, int exitCode) throws Exception {
+        return story.run("backup now -o json").expect(exitCode).json().path("id").asString();
+    }
+
+    private static void reinstall(AdoptedStory story) {
+        for (int node = 1; node <= 3; node++) {
+            story.node(node).stop();
+        }
+        for (int node = 1; node <= 3; node++) {
+            story.site.wipe(node, false);
+        }
+        story.forgetWrites();
+        for (int node = 1; node <= 3; node++) {
+            story.node(node).start();
+        }
+        story.deployment.pass(6);
+        assertThat(story.deployment.serving()).hasSize(3);
+    }
+
+    /// Returns the ID of the backup from which a target is restored.
+    private static String base(AdoptedStory story, String target) throws Exception {
+        return story.run("restore plan -o json " + target)
+                .expect(0)
+                .json()
+                .at("/base/id")
+                .asString();
+    }
+
+    private static long revision(AdoptedStory story) {
+        return story.site.served(1).keys().revision();
+    }
+
+    private static String status(AdoptedStory story) throws Exception {
+        return text(story.run("cluster status"));
+    }
+
+    private static List<Path> snapshots(Path store) throws IOException {
+        try (Stream<Path> files = Files.walk(store.resolve("prod/snapshots"))) {
+            return files.filter(file -> file.endsWith("manifest.json")).toList();
+        }
+    }
+
+    private static String text(CommandRun run) {
+        return (run.out() + run.err()).replaceAll("\\s+", " ");
+    }
+
+    @Test
+    void emptyClusterDisplacesNothingUntilTheLossIsAccepted() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    String real = "";
+                    for (int hour = 0; hour < 3; hour++) {
+                        story.deployment.pass(10);
+                        real = backUp(story, 0);
+                    }
+                    long end = Long.parseLong(real.substring(real.indexOf('-') + 1));
+                    List<Path> before = snapshots(story.deployment.store());
+
+                    reinstall(story);
+
+                    assertThat(status(story)).contains("lost its data", "Next: " + RESTORE);
+                    for (int week = 0; week < 12; week++) {
+                        backUp(story, 3);
+                        story.deployment.pass(8);
+                        story.site.skip(Duration.ofDays(7));
+                    }
+                    assertThat(revision(story)).isGreaterThan(end);
+                    String fresh = backUp(story, 3);
+                    story.run("backup prune --yes").expect(0);
+                    assertThat(before).allMatch(Files::exists);
+                    assertThat(base(story, "--latest")).isEqualTo(real);
+                    assertThat(base(story, "--to-revision " + end)).isEqualTo(real);
+                    assertThat(text(story.run("restore plan --to-snapshot " + fresh)))
+                            .contains("is suspect: the cluster lost its data");
+                    assertThat(status(story)).contains("lost its data", "Next: " + RESTORE);
+
+                    story.run("backup accept-loss --yes").expect(0);
+
+                    assertThat(status(story)).doesNotContain("lost its data", "re-created");
+                    assertThat(base(story, "--latest")).isEqualTo(fresh);
+                    story.deployment.pass(2);
+                    assertThat(backUp(story, 0)).isEqualTo(base(story, "--latest"));
+                });
+    }
+
+    @Test
+    void emptyClusterThatHasOvertakenASmallOneIsNotTakenForIt() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    String real = backUp(story, 0);
+                    long end = revision(story);
+
+                    reinstall(story);
+                    story.passUntil(() -> revision(story) > 2 * end);
+
+                    backUp(story, 3);
+                    assertThat(base(story, "--latest")).isEqualTo(real);
+                });
+    }
+
+    @Test
+    void rollbackToABackedUpStateBecomesTheLatest() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    backUp(story, 0);
+                    story.deployment.pass(2);
+                    Runnable rollBack = story.site.takeDiskImages();
+                    story.deployment.pass(8);
+                    backUp(story, 0);
+
+                    rollBack.run();
+                    story.forgetWrites();
+                    story.deployment.pass(4);
+
+                    assertThat(backUp(story, 3)).isEqualTo(base(story, "--latest"));
+                    assertThat(status(story)).doesNotContain("lost its data");
+                });
+    }
+
+    @Test
+    void podWithTheOldKeyAndNoStateKeepsTheBackups() throws IOException {
+        PodStory.play(story -> {
+            Path spec = story.deployment.root.resolve("spec.yaml");
+            Files.copy(story.deployment.home().resolve("clusters/prod/cluster.yaml"), spec);
+            Path key = story.deployment.root.resolve("key.pem");
+            SigningKey.create().save(key);
+            Directories.delete(story.deployment.home());
+            story.manager.register(spec, key).expect(0);
+            story.deployment.pass(30);
+            String real = backUp(story, 0);
+            reinstall(story);
+
+            for (int pod = 0; pod < 2; pod++) {
+                Directories.delete(story.deployment.home());
+                story.manager.register(spec, key).expect(0);
+                backUp(story, 3);
+
+                assertThat(base(story, "--latest")).isEqualTo(real);
+                assertThat(status(story)).contains("lost its data", RESTORE);
+                story.deployment.pass(90);
+            }
+        });
+    }
+
+    @Test
+    void takeoverOfEncryptedBackupsNoticesAnEmptyClusterThatHasOvertakenThem() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path kit = story.deployment.root.resolve("prod.kit");
+                    story.run("cluster apply --yes --recovery-kit " + kit).expect(0);
+                    String real = backUp(story, 0);
+                    long end = revision(story);
+                    Directories.delete(story.deployment.home());
+                    reinstall(story);
+                    story.passUntil(() -> revision(story) > 2 * end);
+
+                    CommandRun adopted =
+                            story.run("cluster adopt --yes --recovery-kit " + kit).expect(3);
+
+                    assertThat(text(adopted))
+                            .contains(
+                                    "does not have the data in the backups",
+                                    RESTORE + " --recovery-kit " + kit)
+                            .doesNotContain("daemon install");
+                    assertThat(base(story, "--latest --recovery-kit " + kit)).isEqualTo(real);
+                    assertThat(status(story)).contains("Next: " + RESTORE + " --recovery-kit FILE");
+                });
+    }
+}
