@@ -83,7 +83,12 @@ start() {
 
 # Kubernetes also runs this hook when the liveness probe has failed. A learner with a member_id then returns as a voter.
 stop() {
-    others member remove "$(cat "$ETCD_DATA_DIR/member_id")" >"$VOLUME/member_removal.log"
+    id=$(cat "$ETCD_DATA_DIR/member_id")
+    until others member remove "$id" >"$VOLUME/member_removal.log" 2>&1; do
+        # etcd refuses a removal until the members have been connected for 5s, which tests do not wait for.
+        grep -q 'unhealthy cluster' "$VOLUME/member_removal.log" || exit 1
+        sleep 1
+    done
     event "removed the member in the stop hook"
 }
 
