@@ -126,6 +126,23 @@ class LostHistoryScenariosTest {
     }
 
     @Test
+    void statusNamesAStoppedMemberThatMayHaveMoreThanTheBackups() throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    backUp(story, 0);
+                    story.node(1).stop();
+
+                    PodStory.emptyTheOthers(story);
+
+                    assertThat(status(story))
+                            .contains(
+                                    "lost its data",
+                                    "quorate dr recover-quorum -c prod --from etcd1");
+                });
+    }
+
+    @Test
     void rollbackToABackedUpStateBecomesTheLatest() throws IOException {
         AdoptedStory.play(
                 Installation.SYSTEMD,

@@ -243,13 +243,28 @@ final class IntegrityRules {
 
     /// @param keep the first step toward keeping the present data
     private static Condition lost(ClusterFacts facts, long backedUp, Subcommand keep) {
+        Remedy remedy = RestoreSuggestion.afterLoss(facts.spec());
+        // The others may have started empty without it, and it may have writes that no backup has.
+        Optional<String> down =
+                facts.view().voters().stream()
+                        .filter(seen -> seen.answered().isEmpty())
+                        .map(seen -> seen.member().label())
+                        .findFirst();
+        if (down.isPresent() && facts.can(Capability.RECOVER_QUORUM)) {
+            remedy =
+                    remedy.or(
+                            Subcommand.DR_RECOVER_QUORUM
+                                    .on(facts.name())
+                                    .with("--from", down.get())
+                                    .comment(
+                                            "loses less if %s still has the earlier data"
+                                                    .formatted(down.get())));
+        }
         return Condition.of(Reason.HISTORY_LOST, LostHistory.describe(backedUp))
                 .withRemedy(
-                        RestoreSuggestion.afterLoss(facts.spec())
-                                .or(
-                                        keep.on(facts.name())
-                                                .comment(
-                                                        "only if the earlier data is not needed")));
+                        remedy.or(
+                                keep.on(facts.name())
+                                        .comment("only if the earlier data is not needed")));
     }
 
     /// Returns whether an in-place restore is later than the start of the lineage. Until its first
