@@ -127,6 +127,12 @@ quorate host trust -c ${name} --replace HOST
 quorate restore run --latest --in-place -c ${name}${book.rebuildOptions()}
 ```
 
+If all nodes are lost and the new ones have other addresses or hostnames, run this on any machine instead. It writes the cluster's keys on the first new node, and prints the remaining steps:
+
+```sh
+quorate backup export-files -c ${name} --to-node USER@HOST${book.escrowOptions()}
+```
+
 @endif
 ## The manager is lost
 

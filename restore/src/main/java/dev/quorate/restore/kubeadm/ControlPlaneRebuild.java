@@ -6,6 +6,7 @@ import dev.quorate.ErrorCode;
 import dev.quorate.NoticeListener;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
+import dev.quorate.Subcommand;
 import dev.quorate.Text;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.catalog.UnreadObjects;
@@ -21,6 +22,7 @@ import dev.quorate.manager.host.ssh.ExternalNode;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.HostSpec;
+import dev.quorate.manager.spec.SshTarget;
 import dev.quorate.restore.external.EtcdNode;
 import dev.quorate.restore.external.ExternalSteps;
 
@@ -45,6 +47,7 @@ import java.util.TreeMap;
 public final class ControlPlaneRebuild {
     private final AdoptedCluster cluster;
     private final Catalog catalog;
+    private final boolean fromOtherCluster;
     private final AgeIdentities identities;
     private final FileReview review;
     private final Instant now;
@@ -64,9 +67,12 @@ public final class ControlPlaneRebuild {
     /// @param found what the plan has seen at the paths of `files`
     private record Change(NodeFiles files, NodeFiles found) {}
 
+    /// @param fromOtherCluster whether the catalog is another cluster's, whose nodes are not this
+    ///   cluster's even if they have the same names
     public ControlPlaneRebuild(
             AdoptedCluster cluster,
             Catalog catalog,
+            boolean fromOtherCluster,
             AgeIdentities identities,
             FileReview.Choice choice,
             Instant now,
@@ -74,6 +80,7 @@ public final class ControlPlaneRebuild {
         this.progress = progress;
         this.cluster = cluster;
         this.catalog = catalog;
+        this.fromOtherCluster = fromOtherCluster;
         this.identities = identities;
         this.review = new FileReview(choice, identities);
         this.now = now;
@@ -114,6 +121,13 @@ public final class ControlPlaneRebuild {
 
     /// Returns the selected files of a node, with the control plane's manifests as stopped.
     public Optional<NodeFiles> saved(HostSpec host) throws IOException {
+        if (fromOtherCluster) {
+            throw ErrorCode.NODE_EMPTY.error(
+                    "node %s has no control plane, and --from-cluster does not rebuild nodes"
+                            .formatted(host.name()),
+                    Remedy.check("run kubeadm init or kubeadm join on node " + host.name())
+                            .then(Remedy.RETRY));
+        }
         if (filesAt.isPresent()) {
             listing().requireRead(host.name(), filesAt.get());
         } else {
@@ -142,7 +156,9 @@ public final class ControlPlaneRebuild {
         var notes = new ArrayList<String>();
         for (var each : nodes) {
             if (each instanceof KubeadmNode node
-                    && (node.empty() || !cluster.spec().backup().escrow().isEmpty())) {
+                    && (node.empty()
+                            || fromOtherCluster
+                            || !cluster.spec().backup().escrow().isEmpty())) {
                 plan(node, point, notes);
             }
         }
@@ -183,6 +199,7 @@ public final class ControlPlaneRebuild {
                         .flatMap(pod -> pod.flagPaths("encryption-provider-config").stream())
                         .toList();
         if (node.runsApi() && (!point.resumed() || node.empty())) {
+            otherCa(node, files, point.time()).ifPresent(notes::add);
             var keys = configs(point.time(), !configs.isEmpty(), notes);
             if (configs.isEmpty() && !keys.isEmpty()) {
                 notes.add(
@@ -218,6 +235,7 @@ public final class ControlPlaneRebuild {
         if (node.empty()) {
             notes.addAll(
                     review.review(
+                            node.name(),
                             versionsOf(node.name()),
                             point.time(),
                             path -> wanted.containsKey(KubeadmNode.whenStopped(path))));
@@ -225,12 +243,7 @@ public final class ControlPlaneRebuild {
         var change = new NodeFiles(wanted);
         var replaced = change.files().stream().filter(found.files()::contains).toList();
         if (!replaced.isEmpty()) {
-            notes.add(
-                    "These files on node %s differ, and are copied to %s before they are replaced: %s"
-                            .formatted(
-                                    node.name(),
-                                    quarantine,
-                                    Text.printable(String.join(", ", replaced))));
+            notes.add(quarantineNote(node.name(), quarantine, replaced));
         }
         if (!wanted.isEmpty()) {
             changes.put(node, new Change(change, found));
@@ -251,9 +264,14 @@ public final class ControlPlaneRebuild {
         }
     }
 
+    static String quarantineNote(String node, String quarantine, List<String> replaced) {
+        return "These files on node %s differ, and are copied to %s before they are replaced: %s"
+                .formatted(node, quarantine, Text.printable(String.join(", ", replaced)));
+    }
+
     /// Fails if the node's hostname differs from the name in its certificates. The kubelet's
     /// certificate is valid only for the node's name, which kubeadm also gives etcd.
-    private static void requireHostname(KubeadmNode node, NodeFiles files)
+    private void requireHostname(KubeadmNode node, NodeFiles files)
             throws IOException, InterruptedException {
         var hostname = node.shell().call("read the hostname", "uname", "-n");
         var name = node.member().name();
@@ -263,19 +281,29 @@ public final class ControlPlaneRebuild {
             throw ErrorCode.CONTROL_PLANE_INVALID.error(
                     "cannot rebuild node %s: its hostname is %s, but its certificates are for %s"
                             .formatted(node.name(), Text.printable(hostname), name),
-                    ExternalNode.on(node.shell().host(), "hostnamectl set-hostname " + name));
+                    ExternalNode.on(node.shell().host(), "hostnamectl set-hostname " + name)
+                            .or(
+                                    Subcommand.BACKUP_EXPORT_FILES
+                                            .on(cluster.name())
+                                            .with("--to-node", toNode(node.shell().host()))
+                                            .comment(
+                                                    "keeps the new hostname; only if all control"
+                                                            + " plane nodes are lost")));
         }
+    }
+
+    private static String toNode(HostSpec host) {
+        return host.ssh().map(ssh -> SshTarget.list(List.of(ssh))).orElse("local");
     }
 
     /// Returns the encryption configurations that the API servers may have used at a time.
     private List<String> configs(Instant point, boolean encrypted, List<String> notes)
             throws IOException {
         var configs = new ArrayList<String>();
-        var hosts = cluster.spec().accessibleHosts().stream().map(HostSpec::name).toList();
-        for (var version : ControlPlaneFiles.neededAt(listing().versions(), hosts, point)) {
+        for (var version : needed(point)) {
             if (version.opensWith(identities)) {
                 configs.addAll(version.open(identities).encryptionConfigs());
-            } else if (encrypted && version.savedAt().isAfter(point)) {
+            } else if (encrypted && (fromOtherCluster || version.savedAt().isAfter(point))) {
                 notes.add(
                         "The control plane files have changed since this point. If an encryption"
                             + " key was retired since, the restored Secrets are unreadable. With"
@@ -284,6 +312,30 @@ public final class ControlPlaneRebuild {
             }
         }
         return configs;
+    }
+
+    private List<Version> needed(Instant point) throws IOException {
+        List<String> hosts =
+                fromOtherCluster
+                        ? List.of()
+                        : cluster.spec().accessibleHosts().stream().map(HostSpec::name).toList();
+        return ControlPlaneFiles.neededAt(listing().versions(), hosts, point);
+    }
+
+    /// Returns a note if a node has another CA than the nodes had at the restored point, as after a
+    /// `kubeadm init` without the cluster's files.
+    private Optional<String> otherCa(KubeadmNode node, NodeFiles files, Instant point)
+            throws IOException {
+        Optional<Version> then = FileReview.lastUntil(listing().versions(), point);
+        String ca = ClusterFiles.PKI + "/ca.crt";
+        if (then.isEmpty()
+                || !then.get().opensWith(identities)
+                || then.get().open(identities).text(ca).equals(files.text(ca))) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "Node %s has another %s than the cluster had at this point, so the workers and kubeconfigs of that time may be rejected. To keep them, prepare an empty node with the --to-node option of `backup export-files` instead."
+                        .formatted(node.name(), ca));
     }
 
     /// Checks that the operator has accepted the planned files that need consent.

@@ -83,12 +83,17 @@ record ExpiredCertificates(List<String> names, List<Remedy> commands, boolean bl
 
     /// Returns when the first certificate in a PEM text expires.
     static Optional<Instant> end(String pem) {
+        return first(pem).map(certificate -> certificate.getNotAfter().toInstant());
+    }
+
+    /// Returns the first certificate in a PEM text.
+    static Optional<X509Certificate> first(String pem) {
         var first = pem.substring(Math.max(0, pem.indexOf("-----BEGIN CERTIFICATE")));
         try {
             var parsed =
                     CertificateFactory.getInstance("X.509")
                             .generateCertificate(new ByteArrayInputStream(first.getBytes(UTF_8)));
-            return Optional.of(((X509Certificate) parsed).getNotAfter().toInstant());
+            return Optional.of((X509Certificate) parsed);
         } catch (CertificateException _) {
             return Optional.empty();
         }

@@ -68,7 +68,7 @@ public final class FileReview {
                                         .comment("the oldest version")));
     }
 
-    private static Optional<Version> lastUntil(List<Version> versions, Instant time) {
+    static Optional<Version> lastUntil(List<Version> versions, Instant time) {
         return versions.reversed().stream()
                 .filter(version -> !version.savedAt().isAfter(time))
                 .findFirst();
@@ -76,10 +76,12 @@ public final class FileReview {
 
     /// Reviews the selected version of a node, and returns the notes for the plan.
     ///
+    /// @param receiver the node that gets the files
     /// @param versions of one node, oldest first; at least one
     /// @param point the time of the restored data; the epoch if it is unknown
     /// @param written tests whether the rebuild writes a saved path
-    List<String> review(List<Version> versions, Instant point, Predicate<String> written)
+    List<String> review(
+            String receiver, List<Version> versions, Instant point, Predicate<String> written)
             throws IOException {
         var selected = select(versions);
         var atPoint = lastUntil(versions, point);
@@ -130,7 +132,7 @@ public final class FileReview {
                     Text.printable(
                             "Node %s gets %s: %s (%s)."
                                     .formatted(
-                                            selected.node(),
+                                            receiver,
                                             path,
                                             String.join(", ", reasons),
                                             accepted ? "accepted" : "needs --accept-file")));

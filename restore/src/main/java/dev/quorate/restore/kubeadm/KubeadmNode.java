@@ -55,7 +55,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     static final String KUBELET_CONFIG = "/etc/kubernetes/kubelet.conf";
     static final String STOPPED_ETCD = STOPPED + "/etcd.yaml";
 
-    private static final List<String> COMPONENTS =
+    static final List<String> COMPONENTS =
             List.of("kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd");
 
     /// Reads the manifests of a node, or its saved ones if it is empty.
@@ -160,10 +160,19 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
         }
     }
 
+    /// Returns the path of a running component's manifest.
+    static String manifestPath(String component) {
+        return "%s/%s.yaml".formatted(MANIFESTS, component);
+    }
+
+    /// Returns a running component's manifest among a node's files.
+    static Optional<StaticPod> pod(NodeFiles files, String component) {
+        return files.text(manifestPath(component)).flatMap(StaticPod::parse);
+    }
+
     /// Returns where a file is while the control plane is stopped.
     static String whenStopped(String path) {
-        return COMPONENTS.stream()
-                        .anyMatch(name -> path.equals("%s/%s.yaml".formatted(MANIFESTS, name)))
+        return COMPONENTS.stream().anyMatch(name -> path.equals(manifestPath(name)))
                 ? path.replace(MANIFESTS, STOPPED)
                 : path;
     }
@@ -225,7 +234,7 @@ public record KubeadmNode(ExternalNode shell, EtcdManifest manifest, boolean run
     static EtcdManifest check(HostSpec host, Map<String, String> files) {
         var path = "";
         for (var component : hasApi(files) ? COMPONENTS : List.of("etcd")) {
-            var running = "%s/%s.yaml".formatted(MANIFESTS, component);
+            var running = manifestPath(component);
             var stopped = "%s/%s.yaml".formatted(STOPPED, component);
             path = files.containsKey(stopped) ? stopped : running;
             if (!declares(files.getOrDefault(path, ""), component)) {

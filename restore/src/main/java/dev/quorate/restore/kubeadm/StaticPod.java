@@ -65,15 +65,36 @@ record StaticPod(Map<?, ?> fields) {
                 .findFirst();
     }
 
-    /// Returns the paths on the node that the flags with matching names refer to.
-    List<String> flagPaths(String names) {
+    /// Returns the container's flags as `name=value`, in their order.
+    List<String> flags() {
         return Stream.of("command", "args")
                 .flatMap(key -> list(container(), key).stream())
-                .map(word -> String.valueOf(word).split("=", 2))
-                .filter(flag -> flag.length == 2 && flag[0].matches("--" + names))
-                .flatMap(flag -> Stream.of(flag[1].split("[,:]")))
-                .flatMap(path -> onNode(path).stream())
+                .map(String::valueOf)
+                .filter(word -> word.startsWith("--"))
+                .map(word -> word.substring(2) + (word.contains("=") ? "" : "=true"))
                 .toList();
+    }
+
+    /// Returns the paths on the node that the flags with matching names refer to.
+    List<String> flagPaths(String names) {
+        return flagValues(names).flatMap(path -> onNode(path).stream()).toList();
+    }
+
+    /// Returns the mount paths in the container that cover the files of the flags with matching
+    /// names.
+    List<String> flagMounts(String names) {
+        return flagValues(names)
+                .flatMap(path -> mountOf(Path.of(path)).stream())
+                .map(Path::toString)
+                .distinct()
+                .toList();
+    }
+
+    private Stream<String> flagValues(String names) {
+        return flags().stream()
+                .map(flag -> flag.split("=", 2))
+                .filter(flag -> flag[0].matches(names))
+                .flatMap(flag -> Stream.of(flag[1].split("[,:]")));
     }
 
     /// Returns the mounted paths that may be configuration, or directories that must exist.
@@ -90,18 +111,26 @@ record StaticPod(Map<?, ?> fields) {
     /// Returns where a path in the container is on the node, if a hostPath mount covers it.
     Optional<String> onNode(String path) {
         var inner = Path.of(path);
-        for (var mount = inner; mount != null; mount = mount.getParent()) {
-            var at = mount.toString();
-            var host = hostPath(at).or(() -> hostPath(at + "/"));
-            if (host.isPresent()) {
-                return Optional.of(
-                        Path.of(host.get())
+        return mountOf(inner)
+                .map(mount ->
+                        Path.of(source(mount).orElseThrow())
                                 .resolve(mount.relativize(inner))
                                 .normalize()
                                 .toString());
+    }
+
+    /// Returns the innermost hostPath mount that covers a path in the container.
+    private Optional<Path> mountOf(Path inner) {
+        for (var mount = inner; mount != null; mount = mount.getParent()) {
+            if (source(mount).isPresent()) {
+                return Optional.of(mount);
             }
         }
         return Optional.empty();
+    }
+
+    private Optional<String> source(Path mount) {
+        return hostPath(mount.toString()).or(() -> hostPath(mount + "/"));
     }
 
     private @Nullable Object container() {

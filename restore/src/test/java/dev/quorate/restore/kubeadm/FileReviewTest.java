@@ -72,7 +72,7 @@ class FileReviewTest {
     }
 
     private List<String> listed(FileReview review, Instant point) throws IOException {
-        return review.review(versions, point, _ -> true).stream()
+        return review.review("h1", versions, point, _ -> true).stream()
                 .filter(note -> note.startsWith("Node h1 gets "))
                 .map(note -> note.substring("Node h1 gets ".length()))
                 .toList();
@@ -114,7 +114,7 @@ class FileReviewTest {
     void needsNoFurtherConsentForFilesThatAreAcceptedOrAlreadyThere() throws Exception {
         var review = choosing(Optional.empty(), ETCD, POD);
 
-        assertThat(review.review(versions, POINT, path -> !path.equals(CRON)))
+        assertThat(review.review("h1", versions, POINT, path -> !path.equals(CRON)))
                 .noneMatch(note -> note.contains(CRON));
         review.requireConsent();
     }

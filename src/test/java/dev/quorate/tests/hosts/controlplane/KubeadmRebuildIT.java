@@ -145,7 +145,8 @@ public class KubeadmRebuildIT {
         assertThat(run(next, earlier).err())
                 .contains("encrypted for the escrow recipient", "--identity");
         h1.succeed("hostname other");
-        assertThat(run(next, earlier + identity).err()).contains("hostnamectl set-hostname h1");
+        assertThat(run(next, earlier + identity).err())
+                .contains("hostnamectl set-hostname h1", "backup export-files", "--to-node");
         h1.succeed(
                 "hostname h1; mkdir -p /etc/kubernetes; echo '  certificate-authority-data:"
                         + " b3RoZXI=' >/etc/kubernetes/kubelet.conf");

@@ -43,16 +43,23 @@ public final class KubeadmCluster implements AutoCloseable {
     /// Starts a control plane with another etcd version than [AdoptedRelease#VERSION].
     public static KubeadmCluster start(int nodes, String version)
             throws IOException, InterruptedException {
-        return start(nodes, version, false);
+        return start(nodes, version, "init", false);
     }
 
     /// Starts a control plane that encrypts Secrets at rest with the aescbc key `key1`.
     public static KubeadmCluster startEncrypted(int nodes)
             throws IOException, InterruptedException {
-        return start(nodes, AdoptedRelease.VERSION, true);
+        return start(nodes, AdoptedRelease.VERSION, "init", true);
     }
 
-    private static KubeadmCluster start(int nodes, String version, boolean encrypted)
+    /// Starts one node that encrypts Secrets, and has other networks, another DNS domain and
+    /// another token issuer than kubeadm's defaults. Its certificate is also valid for
+    /// `api.example.com`.
+    public static KubeadmCluster startCustomized() throws IOException, InterruptedException {
+        return start(1, AdoptedRelease.VERSION, "custom", true);
+    }
+
+    private static KubeadmCluster start(int nodes, String version, String verb, boolean encrypted)
             throws IOException, InterruptedException {
         assumeTrue(
                 Machine.current().program("micromamba").isPresent(),
@@ -61,9 +68,9 @@ public final class KubeadmCluster implements AutoCloseable {
         try {
             var cluster = new KubeadmCluster(hosts, version);
             if (encrypted) {
-                cluster.script.succeed("init", "h1", cluster.nextKey());
+                cluster.script.succeed(verb, "h1", cluster.nextKey());
             } else {
-                cluster.script.succeed("init", "h1");
+                cluster.script.succeed(verb, "h1");
             }
             hosts.all().stream().skip(1).forEach(cluster::join);
             return cluster;
@@ -88,6 +95,20 @@ public final class KubeadmCluster implements AutoCloseable {
     public void reinstall(TestHost node) {
         node.wipe();
         script.succeed("bare", node.name());
+    }
+
+    /// Starts another host, on which an operator can run `kubeadm init`. It can become Ready.
+    public TestHost addEmptyHost() {
+        TestHost node = hosts.startSpare();
+        script.succeed("empty", node.name());
+        return node;
+    }
+
+    /// Replaces the encryption key without rewriting the Secrets, so that they need a retired key.
+    public void replaceEncryptionKey() {
+        // An API server that cannot read a Secret is never ready, so the running one keeps its key.
+        String next = nextKey();
+        hosts.all().forEach(node -> run("write-keys", node, next));
     }
 
     /// Replaces the encryption key on all hosts as the Kubernetes documentation describes, and

@@ -92,6 +92,12 @@ public final class TestHosts implements AutoCloseable {
         return IntStream.rangeClosed(1, count).mapToObj(this::host).toList();
     }
 
+    /// Starts one more host, which [#all] does not include.
+    TestHost startSpare() {
+        script.succeed("up", Integer.toString(count + 1));
+        return host(count + 1);
+    }
+
     /// Acts on all hosts at the same time, and waits.
     public void concurrently(Consumer<TestHost> action) {
         all().stream()

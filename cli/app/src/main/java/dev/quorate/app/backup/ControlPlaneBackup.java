@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.Warning;
 import dev.quorate.app.Errors;
 import dev.quorate.app.kit.RecoveryKits;
+import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.NodeFiles;
@@ -156,24 +157,12 @@ public final class ControlPlaneBackup {
 
     /// Writes every version that the scope's identities decrypt to `NODE-TIME.tar` in a directory.
     public static FileExport export(BackupScope scope, Path directory) throws IOException {
-        ControlPlaneFiles.Listing listing =
-                scope.repository().controlPlaneFiles().list(scope.requireTrust());
-        requireReadableVersion(scope, listing);
-        var skipped = new ArrayList<String>();
-        if (listing.unread().any()) {
-            skipped.add(listing.unread().text());
-        }
+        ControlPlaneFiles.Listing listing = readable(scope);
         Files.createDirectories(directory, DurableFiles.OWNER_DIRECTORY);
         var exported = new ArrayList<ExportedFiles>();
         var previous = new HashMap<String, NodeFiles>();
         for (ControlPlaneFiles.Version version : listing.versions()) {
             if (!version.opensWith(scope.identities())) {
-                skipped.add(
-                        "the files of node %s from %s are encrypted for %s"
-                                .formatted(
-                                        version.node(),
-                                        Text.time(version.savedAt()),
-                                        String.join(" or ", version.recipients())));
                 continue;
             }
             NodeFiles files = version.open(scope.identities());
@@ -194,7 +183,37 @@ public final class ControlPlaneBackup {
                     new ExportedFiles(version.node(), version.savedAt(), file.toString(), changed));
             previous.put(version.node(), files);
         }
-        return new FileExport(exported, skipped);
+        return new FileExport(exported, skipped(listing, scope.identities()));
+    }
+
+    /// Lists the saved versions.
+    ///
+    /// @throws OperatorException unless the scope's identities decrypt at least one
+    public static ControlPlaneFiles.Listing readable(BackupScope scope) throws IOException {
+        ControlPlaneFiles.Listing listing =
+                scope.repository().controlPlaneFiles().list(scope.requireTrust());
+        requireReadableVersion(scope, listing);
+        return listing;
+    }
+
+    /// Says which versions were not read, or cannot be decrypted.
+    public static List<String> skipped(
+            ControlPlaneFiles.Listing listing, AgeIdentities identities) {
+        var skipped = new ArrayList<String>();
+        if (listing.unread().any()) {
+            skipped.add(listing.unread().text());
+        }
+        for (ControlPlaneFiles.Version version : listing.versions()) {
+            if (!version.opensWith(identities)) {
+                skipped.add(
+                        "the files of node %s from %s are encrypted for %s"
+                                .formatted(
+                                        version.node(),
+                                        Text.time(version.savedAt()),
+                                        String.join(" or ", version.recipients())));
+            }
+        }
+        return skipped;
     }
 
     private static void requireReadableVersion(BackupScope scope, ControlPlaneFiles.Listing listing)

@@ -232,6 +232,7 @@ public final class InPlaceDrivers {
                 new ControlPlaneRebuild(
                         cluster,
                         catalog,
+                        options.fromCluster().isPresent(),
                         options.identities(),
                         options.files(),
                         cluster.clock().instant(),

@@ -8,12 +8,16 @@ import dev.quorate.Remedy;
 import dev.quorate.ShellText;
 import dev.quorate.Subcommand;
 import dev.quorate.Text;
+import dev.quorate.certs.MemberFiles;
 import dev.quorate.manager.host.GuardScript;
 import dev.quorate.manager.host.HostFacts;
 import dev.quorate.manager.host.HostScript;
 import dev.quorate.manager.host.Upload;
 import dev.quorate.manager.host.WalReader;
+import dev.quorate.manager.host.fence.ClaimRecord;
+import dev.quorate.manager.host.fence.Claimant;
 import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.ObservedToken;
 import dev.quorate.manager.spec.HostSpec;
 import dev.quorate.manager.spec.value.Incarnation;
 import dev.quorate.manager.spec.value.MemberId;
@@ -23,10 +27,12 @@ import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Reads and changes etcd's data on a node of an adopted cluster, by running the functions of
@@ -35,6 +41,7 @@ import java.util.stream.Stream;
 /// @param unit the systemd unit that runs etcd; empty on a kubeadm node
 public record ExternalNode(
         HostSpec host, SshHost.Owner manager, Optional<String> unit, Layout layout) {
+    private static final String TOKEN_LINKS = "/var/lib/quorate-etcd/claim.";
     private static final Duration CALL_MAX = Duration.ofMinutes(5);
     private static final Duration COPY_MAX = Duration.ofHours(2);
 
@@ -47,6 +54,36 @@ public record ExternalNode(
     /// Opens a node whose layout is not known yet.
     public ExternalNode(HostSpec host, SshHost.Owner manager, Optional<String> unit) {
         this(host, manager, unit, new Layout("", "", ""));
+    }
+
+    /// Opens a kubeadm node that no manager has adopted. No claim is recorded there, and a node
+    /// that a manager has claimed refuses all changes.
+    public static ExternalNode unadopted(
+            HostSpec host, Path stateRoot, String cluster, InstantSource clock) {
+        var claimant =
+                new Claimant() {
+                    @Override
+                    public ClaimRecord current() {
+                        return ClaimRecord.NONE;
+                    }
+
+                    @Override
+                    public void require(ObservedToken recorded) {
+                        throw ErrorCode.HOST_OCCUPIED.error(
+                                "node %s still has the claim of a Quorate manager"
+                                        .formatted(host.name()),
+                                on(host, "rm " + TOKEN_LINKS + "kubeadm").then(Remedy.RETRY));
+                    }
+                };
+        Function<String, MemberFiles> noCertificates =
+                _ -> {
+                    throw new IllegalStateException(
+                            "Quorate issues no certificates for a kubeadm node");
+                };
+        return new ExternalNode(
+                host,
+                new SshHost.Owner(stateRoot, cluster, "", noCertificates, claimant, clock),
+                Optional.empty());
     }
 
     public ExternalNode with(Layout found) {
@@ -93,7 +130,7 @@ public record ExternalNode(
     /// Returns the path of the link that records the fencing token. It is named after the etcd and
     /// not after the cluster, so that separately adopted managers see each other.
     private String tokenLink() {
-        return "/var/lib/quorate-etcd/claim."
+        return TOKEN_LINKS
                 + unit.map(name -> name.replaceFirst("\\.service$", "")).orElse("kubeadm");
     }
 

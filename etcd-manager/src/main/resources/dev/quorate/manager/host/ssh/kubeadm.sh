@@ -136,6 +136,14 @@ readiness() {
         echo "${said:-kubectl failed}" | tail -n 1
 }
 
+# Prints the node's IP addresses. Like kubeadm, this prefers the interface of the default route.
+addresses() {
+    command -v ip >/dev/null || refuse "ip is not installed"
+    device=$(ip route show default | sed -n '1s/.* dev \([^ ]*\).*/\1/p')
+    { [ -z "$device" ] || ip -o address show dev "$device" scope global; ip -o address show scope global; } |
+        sed -n 's/.* inet6\{0,1\} \([0-9a-f.:]*\).*/\1/p'
+}
+
 # pack_files PATH... Prints two tar files in Base64, with the paths that exist and the directories above them. Links
 # are followed, except for the kubelet's, which it must be able to replace.
 pack_files() {

@@ -11,7 +11,7 @@ shift 3
 # Every function counts as a change unless it is listed here.
 case $1 in
     read_file | wal_head | contents | in_use | facts | staging_bytes | preflight | copy_data | recorded_token | uname) ;;
-    list_manifests | readiness | pack_files | pack_standard_files | describe | other_files | version) ;;
+    list_manifests | addresses | readiness | pack_files | pack_standard_files | describe | other_files | version) ;;
     activity | immovable | inspect_member | member_log | certificate | membership_owner) ;;
     *)
         # The script of a killed run may still be running.
