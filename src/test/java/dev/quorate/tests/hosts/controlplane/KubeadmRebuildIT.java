@@ -56,10 +56,7 @@ public class KubeadmRebuildIT {
             createSecret("early");
             var adopted = adopt(lost, started.hosts(), store(), "");
             assertThat(adopted.err().replaceAll("\\s+", " "))
-                    .contains(
-                            "there is no escrow",
-                            "keys of encrypted Secrets",
-                            "--escrow-recipient");
+                    .contains("there is no escrow", "keys of encrypted Secrets", "--recovery-kit");
             var early = savesFilesOnceEnabled(keys.recipient(keys.recovery()));
             var token =
                     started.kubectl(h1, "create", "token", "default", "--duration", "24h").strip();
@@ -111,7 +108,7 @@ public class KubeadmRebuildIT {
     /// Returns a backup from before the key rotation.
     private String savesFilesOnceEnabled(String recipient) throws Exception {
         assertThat(run(lost, "cluster status prod -o wide").words())
-                .contains("control plane files are not saved", "--escrow-recipient");
+                .contains("control plane files are not saved", "--recovery-kit");
         assertThat(versions()).isEmpty();
         run(lost, "cluster apply -c prod --yes --confirm prod --escrow-recipient " + recipient)
                 .expect(0);
