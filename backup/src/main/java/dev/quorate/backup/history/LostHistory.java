@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /// lineage. After a disaster, the owner's installer creates an empty etcd under the old name.
 ///
 /// The key count is no evidence, because a new control plane has as many keys as a small old one.
-/// Neither is an equal cluster ID, which etcd derives from the addresses and the token. The first
-/// of these rules that applies decides:
+/// Neither is an equal cluster ID, which etcd derives from the addresses and the cluster token. The
+/// first of these rules that applies decides:
 ///
 /// 1. The lineage has a backup that may be selected, or is a minority or one side of a fork.
 ///    Nothing is replaced.
