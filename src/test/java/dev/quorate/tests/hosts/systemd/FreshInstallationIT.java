@@ -80,7 +80,8 @@ class FreshInstallationIT {
         List<String> commands = page.script("Under the old name").lines().toList();
         PageReader reader = reader(thirdMachine);
 
-        assertThat(reader.run(commands.getFirst())).contains(commands.getLast());
+        assertThat(reader.type(commands.getFirst(), "y", "prod").expect(3).out())
+                .contains(commands.getLast());
         reader.run(commands.getLast());
 
         assertServes(fresh, "old");

@@ -48,7 +48,7 @@ public final class PageReader {
                 exports += command + "\n";
                 continue;
             }
-            CommandRun run = type(command);
+            CommandRun run = confirm(command);
             // The disks of test hosts can be slow, which is a warning.
             boolean warned = command.startsWith("quorate doctor") && run.exitCode() == 3;
             output.append(run.expect(warned ? 3 : 0).out());
@@ -63,15 +63,21 @@ public final class PageReader {
                 .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofSeconds(3))
-                .untilAsserted(() -> assertThat(type(command).out()).contains(text));
+                .untilAsserted(() -> assertThat(confirm(command).out()).contains(text));
     }
 
-    private CommandRun type(String command) {
+    private CommandRun confirm(String command) {
         String answer = "y";
         if (ASKS_FOR_THE_NAME.matcher(command).find()) {
             answer = command.contains("-c new ") ? "new" : "prod";
         }
-        CommandRun run = shell.apply(exports + Guide.onTerminal(command, answer));
+        return type(command, answer);
+    }
+
+    /// Runs a command with the answers to its prompts, in their order.
+    public CommandRun type(String command, String... answers) {
+        CommandRun run =
+                shell.apply(exports + Guide.onTerminal(command, String.join("\\n", answers)));
         System.out.println(run.out());
         return run;
     }
