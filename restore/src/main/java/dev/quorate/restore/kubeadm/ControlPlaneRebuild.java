@@ -287,8 +287,8 @@ public final class ControlPlaneRebuild {
                                             .on(cluster.name())
                                             .with("--to-node", toNode(node.shell().host()))
                                             .comment(
-                                                    "keeps the new hostname; only if all control"
-                                                            + " plane nodes are lost")));
+                                                    "if all control plane nodes are lost, keep the"
+                                                            + " new hostname")));
         }
     }
 
