@@ -345,14 +345,14 @@ public final class ClusterAdoptCommand extends ChangeCommand {
     }
 
     /// Runs the discovery, and asks about unknown host keys if someone can compare them. A script
-    /// runs `host trust` first, so that `--yes` never trusts a host in passing.
+    /// runs `host trust` first, so that it trusts no host in passing.
     private void discover(NodeDiscovery nodes) throws IOException, InterruptedException {
         try {
             connection.discover(nodes, spec.commandLine());
         } catch (OperatorException failed) {
             if (failed.code() != ErrorCode.SSH_HOST_KEY_UNKNOWN
                     || change.dryRun
-                    || !terminal().wouldAsk(change)) {
+                    || !terminal().isInteractive(change)) {
                 throw failed;
             }
             HostTrust hosts = HostTrust.of(clusters(), connection.sshTargets(spec.commandLine()));

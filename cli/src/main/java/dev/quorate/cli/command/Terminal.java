@@ -239,7 +239,7 @@ public final class Terminal implements ProgressListener {
         if (options.yes) {
             return;
         }
-        if (options.noInput || !environment.terminal()) {
+        if (!isInteractive(options)) {
             throw unconfirmed(
                     "confirmation required, but the session is not interactive; run the command on"
                             + " a terminal, or confirm in a script with --yes");
@@ -250,9 +250,9 @@ public final class Terminal implements ProgressListener {
         }
     }
 
-    /// Returns whether [#confirm] would ask a person.
-    public boolean wouldAsk(ConfirmOptions options) {
-        return !options.yes && !options.noInput && environment.terminal();
+    /// Returns whether a person can answer a prompt.
+    public boolean isInteractive(ConfirmOptions options) {
+        return !options.noInput && environment.terminal();
     }
 
     /// Asks the user to type the cluster name before a destructive change.
@@ -276,7 +276,7 @@ public final class Terminal implements ProgressListener {
             throw unconfirmed(
                     "--confirm '%s' does not match the cluster name '%s'".formatted(given, name));
         }
-        if (options.noInput || !environment.terminal()) {
+        if (!isInteractive(options)) {
             throw unconfirmed(
                     "confirmation by name required, but the session is not interactive; run the"
                             + " command on a terminal, or confirm in a script with --confirm "
