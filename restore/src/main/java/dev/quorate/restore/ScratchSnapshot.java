@@ -6,6 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.backup.capture.SnapshotBackup.Installed;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.AuthState;
 import dev.quorate.backup.snapshot.SnapshotFile;
 import dev.quorate.backup.snapshot.SnapshotReport;
 import dev.quorate.backup.snapshot.SnapshotVerdict;
@@ -112,6 +113,13 @@ public final class ScratchSnapshot implements ReplacementSnapshot, Closeable {
                         members.size() - places.size())
                 .requireSpace();
         SnapshotRebuilder.requireSpace(plan, scratch, scratch);
+    }
+
+    /// Reads the users of the file that [#build] has written.
+    public AuthState readUsers() throws IOException {
+        try (var snapshot = SnapshotFile.open(file)) {
+            return snapshot.auth();
+        }
     }
 
     private RestoredData tool() {

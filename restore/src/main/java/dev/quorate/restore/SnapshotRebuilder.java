@@ -2,6 +2,7 @@ package dev.quorate.restore;
 
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.TransferListener;
+import dev.quorate.backup.snapshot.AuthState;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.restore.rebuild.RebuiltSnapshot;
 import dev.quorate.restore.rebuild.RestoreRepository;
@@ -42,6 +43,14 @@ public record SnapshotRebuilder(RestoreRepository source, RestorePlan plan, Inst
     ///   output
     public static void requireSpace(RestorePlan plan, Path inputs, Path output) throws IOException {
         DiskSpaceCheck.requireCopies(bytesMax(plan), List.of(inputs, output));
+    }
+
+    /// Fetches the inputs as [#writeTo] does, and returns the users that the file would have.
+    public AuthState readUsers(ScratchDirectory inputs, TransferListener listener)
+            throws IOException, InterruptedException {
+        try (var fetched = StagedInputs.fetch(source, plan.point().chain(), inputs, listener)) {
+            return fetched.base().auth();
+        }
     }
 
     /// Writes the file and removes all temporary files.

@@ -107,7 +107,9 @@ final class ArchitectureRules {
                     entry("software.amazon.awssdk", List.of("backup.store.s3")),
                     entry("io.fabric8", List.of("restore.kubernetes")),
                     entry("org.apache.hc", List.of("backup.store.s3")),
-                    entry("org.bouncycastle", List.of("certs", "backup.kubernetes")),
+                    entry(
+                            "org.bouncycastle",
+                            List.of("certs", "backup.kubernetes", "backup.snapshot")),
                     entry("com.github.luben.zstd", List.of("backup")),
                     entry(
                             "com.exceptionfactory.jagged",

@@ -63,16 +63,13 @@ final class AuthReader {
 
     private User user(long offset, long length) throws SnapshotException {
         var name = "";
-        boolean passwordSet = false;
+        var hash = "";
         var roles = new ArrayList<String>();
         var reader = reader(offset, length);
         while (reader.next()) {
             switch (reader.field()) {
                 case 1 -> name = text(reader);
-                case 2 -> {
-                    reader.bytes();
-                    passwordSet = reader.length() > 0;
-                }
+                case 2 -> hash = text(reader);
                 case 3 -> {
                     itemsLeft--;
                     roles.add(text(reader));
@@ -80,7 +77,7 @@ final class AuthReader {
                 default -> reader.skip();
             }
         }
-        return new User(name, passwordSet, List.copyOf(roles));
+        return new User(name, new PasswordHash(hash), List.copyOf(roles));
     }
 
     private Role role(long offset, long length) throws SnapshotException {

@@ -7,8 +7,7 @@ import java.util.List;
 /// @param revision the auth revision, which each change to users or roles increments
 public record AuthState(boolean enabled, long revision, List<User> users, List<Role> roles) {
 
-    /// @param passwordSet whether the user has a password; the hash is not exposed
-    public record User(String name, boolean passwordSet, List<String> roles) {}
+    public record User(String name, PasswordHash password, List<String> roles) {}
 
     public record Role(String name, List<Permission> permissions) {}
 

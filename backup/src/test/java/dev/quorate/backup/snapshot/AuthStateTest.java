@@ -2,6 +2,7 @@ package dev.quorate.backup.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.quorate.backup.snapshot.AuthState.Access;
 import dev.quorate.backup.snapshot.AuthState.Permission;
@@ -48,8 +49,9 @@ final class AuthStateTest {
         assertThat(auth.enabled()).isTrue();
         assertThat(auth.revision()).isEqualTo(9);
         assertThat(auth.users())
+                .extracting(User::name, user -> user.password().isSet(), User::roles)
                 .containsExactly(
-                        new User("bob", true, List.of("a", "b")), new User("cn", false, List.of()));
+                        tuple("bob", true, List.of("a", "b")), tuple("cn", false, List.of()));
         assertThat(auth.roles())
                 .containsExactly(
                         new Role("a", List.of(new Permission(Access.READWRITE, "k", ""))),

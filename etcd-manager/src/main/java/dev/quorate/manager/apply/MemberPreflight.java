@@ -161,8 +161,9 @@ public record MemberPreflight(
 
     /// Runs the checks for a replacement of the data of all members. Its driver checks the space.
     ///
-    /// @param needsLogin whether the new data has authentication enabled. Otherwise the replacement
-    ///   itself ends a rejected login.
+    /// @param needsLogin whether the new data has authentication enabled, and the running cluster
+    ///   is the only evidence that its users include Quorate. Otherwise the replacement itself ends
+    ///   a rejected login.
     public Findings checkReplacement(ClusterView view, boolean needsLogin)
             throws IOException, InterruptedException {
         var checks = new Checks(view);

@@ -23,6 +23,7 @@ import dev.quorate.manager.observe.KnownMembers;
 import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.replace.DataReplacement;
 import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.InPlaceDriver;
@@ -169,7 +170,9 @@ public final class NodeDriver implements InPlaceDriver {
                         : "Quorate stops and starts only etcd, not its clients.");
         notes.add(slowestTiming().note(nodes.usable().size()));
         new OwnerCommands(nodes).stopApi().ifPresent(notes::add);
+        // The preflight decides about members that reject Quorate.
         if (view.membership().isEmpty()
+                && Rejection.byMajority(view).isEmpty()
                 && 2 * nodes.running().size() > nodes.hosts().size()
                 && cluster.record().state() != ClusterRecord.State.RESTORING) {
             notes.add(

@@ -24,6 +24,7 @@ import dev.quorate.backup.encryption.AgeIdentities;
 import dev.quorate.backup.foreign.TemporaryDirectory;
 import dev.quorate.backup.format.LineageOrigin;
 import dev.quorate.backup.format.ScratchDirectory;
+import dev.quorate.backup.snapshot.AuthState;
 import dev.quorate.backup.snapshot.rebuild.Trailer;
 import dev.quorate.backup.status.ArchiveWatermark;
 import dev.quorate.backup.status.LatestBackup;
@@ -40,6 +41,7 @@ import dev.quorate.manager.replace.DataReport;
 import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Phase;
 import dev.quorate.manager.replace.SourceChoice.Wanted;
+import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
@@ -52,6 +54,7 @@ import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RelatedClusters;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.Restorer;
+import dev.quorate.restore.ScratchSnapshot;
 import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
@@ -61,7 +64,6 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
 import dev.quorate.restore.rebuild.RevisionBump;
-
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,6 +106,11 @@ public final class InPlacePlanner implements Closeable {
 
     /// Whether the operator has seen a plan. Members may have been stopped since.
     private boolean planned;
+
+    /// Present once a replacement of an adopted cluster's data has been planned.
+    private Optional<RestoredLogin> login = Optional.empty();
+
+    private RestoredLogin.Planned plannedLogin = RestoredLogin.Planned.NOTHING;
 
     /// The options that all three commands share.
     ///
@@ -580,13 +587,16 @@ public final class InPlacePlanner implements Closeable {
         notes.addAll(cluster.specChanges(version, installer));
         try {
             requireToBegin(layout.request(), source);
-            if (!planned) {
-                knownFaults(source).require(waivesFaults(request), cluster.progress());
-                planned = true;
-            }
         } catch (OperatorException refused) {
             throw RestoreReadiness.refute(cluster.handle(), refused);
         }
+        if (!planned) {
+            // The users of one backup say nothing about the readiness of the installation.
+            planLogin(request, source);
+            requireNoKnownFault(request, source);
+            planned = true;
+        }
+        notes.addAll(plannedLogin.notes());
         if (layout.unreachable().isEmpty() && cluster.options().specFile().isEmpty()) {
             RestoreReadiness.confirm(cluster.handle());
         }
@@ -745,6 +755,55 @@ public final class InPlacePlanner implements Closeable {
         }
     }
 
+    private void planLogin(Request request, RestoreService.Plan source)
+            throws IOException, InterruptedException {
+        if (!(cluster.spec() instanceof AdoptedSpec adopted)) {
+            return;
+        }
+        boolean recovery = request.kind() == Request.Kind.RECOVERY;
+        login =
+                Optional.of(
+                        new RestoredLogin(
+                                cluster.handle(),
+                                adopted.access(),
+                                cluster.progress(),
+                                recovery || waivesFaults(request)));
+        // A recovery restores the newest users, and a second download would extend the outage.
+        if (!recovery) {
+            plannedLogin =
+                    login.get()
+                            .plan(
+                                    view,
+                                    restorePlan(source).base(),
+                                    source.preview().lost().revisionCompared(),
+                                    () -> readUsers(source));
+        }
+    }
+
+    private AuthState readUsers(RestoreService.Plan source)
+            throws IOException, InterruptedException {
+        var scratch = ScratchDirectory.at(cluster.handle().state().scratch());
+        try (var transfer = cluster.progress().transfer()) {
+            return rebuilder(source).readUsers(scratch, transfer);
+        }
+    }
+
+    /// Repeats the check of Quorate's login with the users of the snapshot that will be installed.
+    void requireLogin(ScratchSnapshot built) throws IOException, InterruptedException {
+        if (login.isPresent()) {
+            var _ = login.get().require(built::readUsers);
+        }
+    }
+
+    private void requireNoKnownFault(Request request, RestoreService.Plan source)
+            throws IOException, InterruptedException {
+        try {
+            knownFaults(source).require(waivesFaults(request), cluster.progress());
+        } catch (OperatorException refused) {
+            throw RestoreReadiness.refute(cluster.handle(), refused);
+        }
+    }
+
     /// Repeats the check for known faults after the prompt, before any member is stopped.
     void requireNoNewFault(Work confirmed) throws IOException, InterruptedException {
         if (!waivesFaults(confirmed.request())) {
@@ -758,7 +817,8 @@ public final class InPlacePlanner implements Closeable {
             // No etcd runs, and the rebuild of the nodes reports their certificates.
             return MemberPreflight.Findings.NONE;
         }
-        return preflight().knownFaults(view, restorePlan(source).point().chain().base().manifest());
+        boolean needsLogin = restorePlan(source).base().auth().enabled() && !plannedLogin.checked();
+        return preflight().knownFaults(view, needsLogin);
     }
 
     /// Returns whether known faults are ignored: in an undo, in a resume, or with an override. No

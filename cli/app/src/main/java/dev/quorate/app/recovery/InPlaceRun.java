@@ -53,7 +53,6 @@ import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.verify.RestoreVerification;
-
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
@@ -72,8 +71,8 @@ import java.util.function.Function;
 /// has chosen.
 ///
 /// 1. Take the operation lock, and refuse if the record or the spec has changed since the plan.
-/// 2. Build one snapshot file for the revision. Meanwhile, [LiveComparison] checks the plan against
-///    the data of the running cluster.
+/// 2. Build one snapshot file for the revision, and check Quorate's login against its users.
+///    Meanwhile, [LiveComparison] checks the plan against the data of the running cluster.
 /// 3. Stage the new data on the hosts, next to the old data. The old members keep serving.
 /// 4. Check the plan against the hosts again. If the cluster has quorum, hold a backup of its
 ///    current state. Store the spec of the new members of a managed cluster.
@@ -356,6 +355,7 @@ public final class InPlaceRun {
                             work.members(),
                             transfer));
         }
+        planner.requireLogin(source);
         time.end(Part.REBUILD);
     }
 

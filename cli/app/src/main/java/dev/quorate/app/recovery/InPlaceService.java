@@ -27,7 +27,6 @@ import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.FileReview;
-
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,7 +129,9 @@ public final class InPlaceService {
                     new ArrayList<>(
                             preflight.toBegin(
                                     driver, request, plan, SnapshotRebuilder.bytesMax(plan)));
-            MemberPreflight.Findings known = preflight.knownFaults(opened.view(), plan.base());
+            all.addFirst(preflight.credentials(plan.base()));
+            MemberPreflight.Findings known =
+                    preflight.knownFaults(opened.view(), plan.base().auth().enabled());
             known.faults()
                     .forEach(fault -> all.add(Prerequisite.unmet("the members", fault.error())));
             checks.run(

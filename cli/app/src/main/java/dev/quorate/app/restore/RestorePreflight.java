@@ -9,9 +9,9 @@ import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.manager.apply.MemberPreflight;
 import dev.quorate.manager.control.Cluster;
-import dev.quorate.manager.etcd.AccessDenied;
 import dev.quorate.manager.host.local.ScratchAccount;
 import dev.quorate.manager.observe.ClusterView;
+import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.plan.model.Intent;
 import dev.quorate.manager.release.EtcdBinaries;
 import dev.quorate.manager.release.Platform;
@@ -20,11 +20,11 @@ import dev.quorate.manager.replace.InPlaceDriver;
 import dev.quorate.manager.replace.Prerequisite;
 import dev.quorate.manager.spec.AdoptedSpec;
 import dev.quorate.manager.spec.ClusterSpec;
-import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
 import dev.quorate.restore.DiskSpaceCheck;
 import dev.quorate.restore.RestorePlan;
 import dev.quorate.restore.ScratchSnapshot;
+import dev.quorate.restore.verify.LoginCheck;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -58,7 +58,7 @@ public record RestorePreflight(
     public List<Prerequisite> toBegin(
             InPlaceDriver driver, Intent.Restore request, RestorePlan plan, long databaseBytes) {
         var all = new ArrayList<Prerequisite>();
-        all.add(credentials(plan.base()));
+
         all.add(
                 Prerequisite.readOnly(
                         "the scratch directory", () -> requireScratch(request, plan)));
@@ -70,10 +70,10 @@ public record RestorePreflight(
     /// Returns the faults that would keep the restored members from serving or from being verified.
     /// Unlike the other prerequisites, these can be overridden.
     ///
-    /// @param base the backup that is restored
-    public MemberPreflight.Findings knownFaults(ClusterView view, Manifest base)
+    /// @param needsLogin see [MemberPreflight#checkReplacement]
+    public MemberPreflight.Findings knownFaults(ClusterView view, boolean needsLogin)
             throws IOException, InterruptedException {
-        return cluster.preflight().checkReplacement(view, base.auth().enabled());
+        return cluster.preflight().checkReplacement(view, needsLogin);
     }
 
     /// Returns the prerequisites that remain once the data is staged.
@@ -93,7 +93,8 @@ public record RestorePreflight(
         return Prerequisite.readOnly("etcd's binaries", () -> requireBinaries(version));
     }
 
-    /// Returns the check that Quorate can log in to the restored members.
+    /// Returns the part of the [LoginCheck] that needs only the manifest, for drills and status. A
+    /// restore runs the whole check.
     public Prerequisite credentials(Manifest base) {
         return Prerequisite.readOnly("Quorate's etcd user", () -> requireCredentials(base));
     }
@@ -148,18 +149,13 @@ public record RestorePreflight(
                 install.comment("offline, add --from FILE with the release archive"));
     }
 
-    /// Fails if the backup has authentication enabled, and the spec has no credentials. The
-    /// restored members are verified with the users of the backup, not with today's.
-    private void requireCredentials(Manifest base) {
+    private void requireCredentials(Manifest base) throws IOException {
         if (!base.auth().enabled() || !(spec instanceof AdoptedSpec adopted)) {
             return;
         }
-        ExternalSpec access = adopted.access();
-        if (access.login().isEmpty() && access.client().isEmpty()) {
-            throw ErrorCode.ETCD_DENIED.error(
-                    "cannot verify a restore of backup %s: it has authentication enabled, and the spec has no user"
-                            .formatted(base.id()),
-                    AccessDenied.remedy(spec));
+        Optional<Refuse> fault = new LoginCheck(spec.name(), adopted.access()).faultWithAnyUsers();
+        if (fault.isPresent()) {
+            throw fault.get().error();
         }
     }
 

@@ -20,7 +20,6 @@ import io.grpc.stub.MetadataUtils;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -211,7 +210,7 @@ final class PasswordLogin implements ClientInterceptor {
 
     private static String password(Login as) throws StatusException {
         try {
-            return Files.readString(as.passwordFile()).lines().findFirst().orElse("");
+            return as.readPassword();
         } catch (IOException e) {
             throw Status.PERMISSION_DENIED
                     .withDescription(
