@@ -14,6 +14,8 @@
 #   etcd NS [OPTION...] create NS with the StatefulSet and headless Service "etcd", and wait for its three members. The
 #                       Services node-port-0 to node-port-2 expose the members on the node's address.
 #     --password        enable authentication; the Secret etcd-root has root's "password"
+#     --new-password    like --password, but with a random one, as a chart generates it. The readiness probe logs in with it.
+#     --other-name      name the StatefulSet "kv", and so its pods kv-0 to kv-2
 #     --tls             require certificates of clients and peers; the Secret etcd-client has ca.crt, tls.crt and tls.key
 #     --volume-root     use the volume's root /var/lib/etcd as the data directory, instead of /var/lib/etcd/data
 #     --wal-dir         keep the log in /var/lib/etcd/wal; with --volume-root, this is the layout of etcd's own example
@@ -244,7 +246,8 @@ imitate_bitnami_scripts() {
 # As in etcd's own example, there is no start script, and the cluster's state is always "new".
 etcd() {
     local ns=$1 domain=etcd.$1.svc.cluster.local scheme=http data=/var/lib/etcd/data option i etcd_image
-    local password='' flags='' volumes='' mounts='{name: data, mountPath: /var/lib/etcd}' claims=(data) etcdctl=(etcdctl) rewrite=(cat)
+    local name=etcd password='' flags='' volumes='' mounts='{name: data, mountPath: /var/lib/etcd}' claims=(data) etcdctl=(etcdctl) rewrite=(cat)
+    local variables='' probe='httpGet: {path: /health, port: 2381}, periodSeconds: 3, timeoutSeconds: 5'
     shift
     namespace "$ns"
     etcd_image=$(on_node 'ctr -n k8s.io images ls -q' </dev/null | grep /k8s/etcd: | sed -n 1p)
@@ -255,6 +258,11 @@ etcd() {
                 image <("$HERE/image.sh" "$etcd_image" '["etcd"]' "$NEWEST_ETCD_BIN"/{etcd,etcdctl,etcdutl})
                 ;;
             --password) password=correct-horse-7391 ;;
+            --new-password)
+                password=generated-$RANDOM probe='exec: {command: [etcdctl, --command-timeout=20s, --dial-timeout=20s, get, health]}, periodSeconds: 5, timeoutSeconds: 20'
+                variables=', {name: ETCDCTL_USER, value: root}, {name: ETCDCTL_PASSWORD, valueFrom: {secretKeyRef: {name: etcd-root, key: password}}}'
+                ;;
+            --other-name) name=kv ;;
             --bitnami) domain=etcd-headless.$ns.svc.cluster.local rewrite=(imitate_bitnami "$ns") ;;
             --bitnami-scripts) domain=etcd-headless.$ns.svc.cluster.local rewrite=(imitate_bitnami_scripts "$ns") ;;
             --volume-root) data=/var/lib/etcd ;;
@@ -264,7 +272,7 @@ etcd() {
                 claims+=(wal)
                 ;;
             --tls)
-                certificates "$ns" "IP:127.0.0.1,IP:$("$H" address h1),DNS:etcd.$ns.svc$(printf ',DNS:%s' {,etcd-{0,1,2}.}"$domain")"
+                certificates "$ns" "IP:127.0.0.1,IP:$("$H" address h1),DNS:etcd.$ns.svc$(printf ',DNS:%s' {,"$name"-{0,1,2}.}"$domain")"
                 scheme=https volumes='{name: tls, secret: {secretName: etcd-server}}' mounts+=', {name: tls, mountPath: /tls}'
                 flags+=$(printf ', %s' --{,peer-}{client-cert-auth,trusted-ca-file=/tls/ca.crt,cert-file=/tls/tls.crt,key-file=/tls/tls.key})
                 etcdctl+=(--cacert=/tls/ca.crt --cert=/tls/tls.crt --key=/tls/tls.key)
@@ -273,7 +281,7 @@ etcd() {
         esac
     done
     [ -z "$password" ] || kubectl -n "$ns" create secret generic etcd-root "--from-literal=password=$password" "--from-literal=login=root:$password"
-    volume "$ns" "${claims[@]/%/-etcd-0}" "${claims[@]/%/-etcd-1}" "${claims[@]/%/-etcd-2}"
+    volume "$ns" "${claims[@]/%/-$name-0}" "${claims[@]/%/-$name-1}" "${claims[@]/%/-$name-2}"
     {
         cat <<E
 {apiVersion: v1, kind: Service, metadata: {name: etcd, namespace: $ns}, spec: {clusterIP: None, publishNotReadyAddresses: true,
@@ -281,7 +289,7 @@ etcd() {
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: etcd, namespace: $ns}
+metadata: {name: $name, namespace: $ns}
 spec:
   serviceName: etcd
   replicas: 3
@@ -301,26 +309,26 @@ spec:
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         # Without a request, busy processors starve etcd.
         resources: {requests: {cpu: 50m}}
-        readinessProbe: {httpGet: {path: /health, port: 2381}, periodSeconds: 3, timeoutSeconds: 5}
+        readinessProbe: {$probe}
         volumeMounts: [$mounts]
-        env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+        env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}$variables]
         command: [etcd, "--name=\$(POD)", --data-dir=$data, --initial-cluster-token=etcd-$ns$flags,
           "--listen-client-urls=$scheme://0.0.0.0:2379", "--advertise-client-urls=$scheme://\$(POD).$domain:2379",
           "--listen-peer-urls=$scheme://0.0.0.0:2380", "--initial-advertise-peer-urls=$scheme://\$(POD).$domain:2380",
           "--listen-metrics-urls=http://0.0.0.0:2381",
-          "--initial-cluster=$(printf "etcd-%s=$scheme://etcd-%s.$domain:2380\n" 0 0 1 1 2 2 | paste -sd,)"]
+          "--initial-cluster=$(printf "$name-%s=$scheme://$name-%s.$domain:2380\n" 0 0 1 1 2 2 | paste -sd,)"]
 E
         for i in 0 1 2; do
             echo "---
 {apiVersion: v1, kind: Service, metadata: {name: node-port-$i, namespace: $ns}, spec: {type: NodePort,
-  publishNotReadyAddresses: true, selector: {statefulset.kubernetes.io/pod-name: etcd-$i}, ports: [{port: 2379}]}}"
+  publishNotReadyAddresses: true, selector: {statefulset.kubernetes.io/pod-name: $name-$i}, ports: [{port: 2379}]}}"
         done
     } | "${rewrite[@]}" | apply
-    kubectl -n "$ns" rollout status --timeout=5m statefulset/etcd
+    kubectl -n "$ns" rollout status --timeout=5m "statefulset/$name"
     if [ -n "$password" ]; then
         etcdctl+=("--endpoints=$scheme://127.0.0.1:2379" --command-timeout=30s)
-        kubectl -n "$ns" exec etcd-0 -- "${etcdctl[@]}" user add "root:$password"
-        kubectl -n "$ns" exec etcd-0 -- "${etcdctl[@]}" auth enable
+        kubectl -n "$ns" exec "$name-0" -- "${etcdctl[@]}" user add "root:$password"
+        kubectl -n "$ns" exec "$name-0" -- "${etcdctl[@]}" auth enable
     fi
 }
 

@@ -131,7 +131,9 @@ public record LoginCheck(String cluster, ExternalSpec access) {
                                 "put %s into the Secrets that etcd's pods and Quorate's pod read"
                                         .formatted(old)))
                 .then(
-                        Remedy.check("put the same password into " + file)
+                        Remedy.check(
+                                        "put the same password into %s, as cluster adopt --deployment does"
+                                                .formatted(file))
                                 .inContainer(
                                         Remedy.check(
                                                 "wait up to two minutes, until Kubernetes has"

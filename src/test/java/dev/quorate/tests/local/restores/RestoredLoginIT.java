@@ -110,7 +110,11 @@ class RestoredLoginIT {
 
         etcd.recreateWithAnotherId();
         etcd.enableAuth();
-        assertThat(plan(/* continued= */ true).notes().getFirst())
+        assertThat(plan(/* continued= */ true).checked()).isTrue();
+        assertThat(
+                        login(/* waived= */ false)
+                                .describeAddresses(cluster.observe(Cluster.PROBE_TIMEOUT), backup)
+                                .orElseThrow())
                 .contains(
                         "Clients need the endpoints of this installation",
                         etcd.member(1).clientUrl());

@@ -30,6 +30,8 @@ public final class EtcdStatefulSet {
         BITNAMI,
         BITNAMI_SCRIPTS,
         NEWEST,
+        NEW_PASSWORD,
+        OTHER_NAME,
         PASSWORD,
         TLS,
         VOLUME_ROOT,
@@ -65,7 +67,7 @@ public final class EtcdStatefulSet {
                         tls.map(secret ->
                                 new ClientCertificate(
                                         download(secret, "tls.crt"), download(secret, "tls.key"))),
-                        options.contains(Option.PASSWORD)
+                        options.contains(Option.PASSWORD) || options.contains(Option.NEW_PASSWORD)
                                 ? Optional.of(new Login("root", download("etcd-root", "password")))
                                 : Optional.empty());
     }

@@ -133,12 +133,17 @@ public final class HelmRelease {
 
     /// Waits until the archiver runs and the store has a revision. Fails if the archive has a gap.
     public void awaitArchived(long revision) {
+        awaitArchived("prod", revision);
+    }
+
+    /// Like [#awaitArchived(long)], for a release that sets `cluster.name`.
+    public void awaitArchived(String cluster, long revision) {
         await("the archive to reach revision " + revision)
                 .atMost(Duration.ofMinutes(3))
                 .pollInSameThread()
                 .pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> {
-                    var status = succeed("backup", "status", "-c", "prod", "-o", "json");
+                    var status = succeed("backup", "status", "-c", cluster, "-o", "json");
                     assertThat(status.json().at("/archive/archivedRevision").asLong(0))
                             .as(status.toString())
                             .isGreaterThanOrEqualTo(revision);

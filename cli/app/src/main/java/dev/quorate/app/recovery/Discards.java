@@ -1,11 +1,17 @@
 package dev.quorate.app.recovery;
 
 import dev.quorate.Text;
+import dev.quorate.app.backup.BackupScope;
+import dev.quorate.app.backup.Repositories;
+import dev.quorate.app.backup.StoreChoice;
+import dev.quorate.backup.catalog.Backup;
+import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.etcd.Endpoint;
 import dev.quorate.manager.etcd.EtcdException;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.MemberView;
+import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.state.ClusterRecord;
 import dev.quorate.manager.state.ClusterRecord.Request;
 import dev.quorate.restore.rebuild.RevisionBump;
@@ -33,18 +39,48 @@ public record Discards(Optional<Long> revisions, String description) {
 
     /// Like [#everything(String)], with the size of that data, by which an operator tells a fresh
     /// installation from a cluster that is in use.
-    static Discards everything(Cluster cluster, ClusterView view)
+    static Discards everything(Cluster cluster, ClusterView view, Repositories repositories)
             throws IOException, InterruptedException {
+        String size =
+                QuorumStarter.hasQuorum(view)
+                        ? size(cluster, view)
+                        : backedUpSize(cluster.name(), view, repositories);
         return new Discards(
                 Optional.empty(),
-                "%s: %s".formatted(everything(cluster.name()).description(), size(cluster, view)));
+                "%s: %s".formatted(everything(cluster.name()).description(), size));
+    }
+
+    /// Describes a cluster that cannot be asked. A fresh installation rejects Quorate as soon as
+    /// Quorate has the password of the backup.
+    private static String backedUpSize(String cluster, ClusterView view, Repositories repositories)
+            throws IOException, InterruptedException {
+        String cause =
+                Rejection.byMajority(view).isPresent() ? "it rejects Quorate" : "it has no quorum";
+        Optional<Manifest> newest =
+                RecoverySourceSelector.attempt(
+                        () -> {
+                            try (BackupScope scope =
+                                    repositories.openForReading(cluster, StoreChoice.CONFIGURED)) {
+                                return scope.repository()
+                                        .catalog()
+                                        .newest(scope.requireSigner())
+                                        .map(Backup::manifest);
+                            }
+                        },
+                        _ -> Optional.empty());
+        if (newest.isEmpty()) {
+            return "its size is unknown, because " + cause;
+        }
+        return "%s, and its last backup had %s at %s"
+                .formatted(
+                        cause,
+                        Text.count(newest.get().keys(), "key"),
+                        Text.time(newest.get().takenAt()));
     }
 
     private static String size(Cluster cluster, ClusterView view)
             throws IOException, InterruptedException {
-        if (!QuorumStarter.hasQuorum(view)) {
-            return "its size is unknown, because it has no quorum";
-        }
+
         List<Endpoint> serving =
                 view.voters().stream()
                         .filter(MemberView::healthy)

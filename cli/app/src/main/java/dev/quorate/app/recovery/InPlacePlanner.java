@@ -64,6 +64,7 @@ import dev.quorate.restore.plan.RestorePoint;
 import dev.quorate.restore.plan.RestoreTarget;
 import dev.quorate.restore.plan.RevisionTime;
 import dev.quorate.restore.rebuild.RevisionBump;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -596,6 +597,9 @@ public final class InPlacePlanner implements Closeable {
             requireNoKnownFault(request, source);
             planned = true;
         }
+        if (login.isPresent() && request.kind() == Request.Kind.RESTORE) {
+            login.get().describeAddresses(view, restore.base()).ifPresent(notes::add);
+        }
         notes.addAll(plannedLogin.notes());
         if (layout.unreachable().isEmpty() && cluster.options().specFile().isEmpty()) {
             RestoreReadiness.confirm(cluster.handle());
@@ -689,7 +693,7 @@ public final class InPlacePlanner implements Closeable {
         boolean afterLoss =
                 data.named().isPresent() && data.source().sources().isBeforeLoss(data.point());
         if (cluster.options().fromCluster().isPresent() || afterLoss) {
-            return Optional.of(Discards.everything(cluster.handle(), view));
+            return Optional.of(Discards.everything(cluster.handle(), view, repositories));
         }
         return Discards.of(
                 cluster.record(),
@@ -770,12 +774,15 @@ public final class InPlacePlanner implements Closeable {
                                 recovery || waivesFaults(request)));
         // A recovery restores the newest users, and a second download would extend the outage.
         if (!recovery) {
+            boolean continued =
+                    cluster.options().fromCluster().isEmpty()
+                            && source.preview().lost().revisionCompared();
             plannedLogin =
                     login.get()
                             .plan(
                                     view,
                                     restorePlan(source).base(),
-                                    source.preview().lost().revisionCompared(),
+                                    continued,
                                     () -> readUsers(source));
         }
     }

@@ -53,6 +53,7 @@ import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.ControlPlaneRebuild;
 import dev.quorate.restore.plan.RestoreChain;
 import dev.quorate.restore.verify.RestoreVerification;
+
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;

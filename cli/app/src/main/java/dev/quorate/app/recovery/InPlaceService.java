@@ -27,6 +27,7 @@ import dev.quorate.restore.SnapshotRebuilder;
 import dev.quorate.restore.drill.RestoreReadiness;
 import dev.quorate.restore.install.RestoreTool;
 import dev.quorate.restore.kubeadm.FileReview;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

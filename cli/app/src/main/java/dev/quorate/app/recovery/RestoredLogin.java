@@ -76,11 +76,6 @@ public final class RestoredLogin {
     public Planned plan(ClusterView view, Manifest base, boolean continued, Users users)
             throws IOException, InterruptedException {
         var notes = new ArrayList<String>();
-        boolean sameName = base.cluster().equals(cluster.name());
-        Optional<ClusterId> running = view.membership().map(at -> new ClusterId(at.clusterId()));
-        if (!sameName || !running.orElse(base.clusterId()).equals(base.clusterId())) {
-            notes.add(addresses());
-        }
 
         WatchClient.AuthState present = presentUsers(view);
         if (!base.auth().enabled()) {
@@ -95,8 +90,7 @@ public final class RestoredLogin {
             return new Planned(false, notes);
         }
         // Two fresh installations have the same auth revision, so only one history counts.
-        boolean sameHistory =
-                continued && sameName && running.equals(Optional.of(base.clusterId()));
+        boolean sameHistory = continued && !isOfAnotherCluster(base, view);
         if (sameHistory && present.enabled() && present.revision() == base.auth().revision()) {
             return new Planned(false, notes);
         }
@@ -145,16 +139,29 @@ public final class RestoredLogin {
             notices.warning(
                     fault.problem()
                             + "; etcd will start, but the restore finishes only with a login");
+            notices.next(fault.remedy());
         }
     }
 
-    private String addresses() {
+    /// Returns the note for clients that know only the cluster that the backup was taken from.
+    public Optional<String> describeAddresses(ClusterView view, Manifest base) {
+        if (!isOfAnotherCluster(base, view)) {
+            return Optional.empty();
+        }
         String endpoints =
                 access.endpoints().stream().map(URI::toString).collect(Collectors.joining(", "));
-        return "Clients need the endpoints of this installation (%s)%s."
-                .formatted(
-                        endpoints,
-                        access.usesTls() ? ", its CA, and certificates that it accepts" : "");
+        String tls = access.usesTls() ? ", its CA, and certificates that it accepts" : "";
+        return Optional.of(
+                "Clients need the endpoints of this installation (%s)%s."
+                        .formatted(endpoints, tls));
+    }
+
+    private boolean isOfAnotherCluster(Manifest base, ClusterView view) {
+        return !base.cluster().equals(cluster.name())
+                || view.membership()
+                        .filter(running ->
+                                !new ClusterId(running.clusterId()).equals(base.clusterId()))
+                        .isPresent();
     }
 
     private static boolean rejectsLogin(ClusterView view) {
