@@ -6,9 +6,7 @@ import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
 import dev.quorate.manager.spec.value.HostPath;
 
-import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -245,12 +243,7 @@ public record ExternalSpec(
     public record ClientCertificate(Path certFile, Path keyFile) {}
 
     /// An etcd user and the file whose first line is the password.
-    public record Login(String user, Path passwordFile) {
-        /// Reads the password, which is the first line of the file.
-        public String readPassword() throws IOException {
-            return Files.readString(passwordFile).lines().findFirst().orElse("");
-        }
-    }
+    public record Login(String user, Path passwordFile) {}
 
     /// The software that installed etcd and owns its membership.
     public enum Installation {

@@ -8,6 +8,7 @@ import dev.quorate.Text;
 import dev.quorate.backup.snapshot.AuthState;
 import dev.quorate.backup.snapshot.AuthState.User;
 import dev.quorate.certs.Tls;
+import dev.quorate.manager.etcd.grpc.ClientCredentials;
 import dev.quorate.manager.plan.model.Decision.Refuse;
 import dev.quorate.manager.spec.ExternalSpec;
 import dev.quorate.manager.spec.ExternalSpec.Login;
@@ -62,7 +63,7 @@ public record LoginCheck(String cluster, ExternalSpec access) {
         }
         String password;
         try {
-            password = login.readPassword();
+            password = ClientCredentials.readPassword(login);
         } catch (IOException unreadable) {
             return Optional.of(
                     new Refuse(

@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
 
 /// Follows the guide that restores a lost StatefulSet into a fresh one. The new one has another
 /// namespace, another name and a generated password, which the probes of its pods read too.
+@SuppressWarnings("NullAway.Init") // The steps of a test set the fields.
 class FreshStatefulSetIT {
     private static final String RESTORE =
             "quorate restore run -c new --in-place --from-cluster prod --recovery-kit prod.kit";

@@ -38,6 +38,7 @@ import java.util.List;
 
 /// Compares the check of Quorate's login with what etcd does once it has the restored users. The
 /// test installs the data itself, because a restore in place needs hosts.
+@SuppressWarnings("NullAway.Init") // The steps of a test set the fields.
 class RestoredLoginIT {
     private static final String VERSION = "3.6.16";
 

@@ -15,6 +15,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -54,6 +55,11 @@ public record ClientCredentials(
         var client = new ClientCertificate(certFile, keyFile);
         return new ClientCredentials(
                 true, Optional.of(caFile), Optional.of(client), Optional.empty());
+    }
+
+    /// Reads a user's password, which is the first line of its file.
+    public static String readPassword(Login login) throws IOException {
+        return Files.readString(login.passwordFile()).lines().findFirst().orElse("");
     }
 
     private Optional<Tunnel> tunnel(Endpoint endpoint) {

@@ -210,7 +210,7 @@ final class PasswordLogin implements ClientInterceptor {
 
     private static String password(Login as) throws StatusException {
         try {
-            return as.readPassword();
+            return ClientCredentials.readPassword(as);
         } catch (IOException e) {
             throw Status.PERMISSION_DENIED
                     .withDescription(
