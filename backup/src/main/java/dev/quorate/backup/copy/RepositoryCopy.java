@@ -5,6 +5,7 @@ import dev.quorate.Failure;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
 import dev.quorate.Remedy;
+import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
@@ -17,12 +18,14 @@ import dev.quorate.backup.catalog.RetentionHold;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.copy.CopyPass.Document;
+import dev.quorate.backup.format.BackupId;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.ScratchDirectory;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.TransferListener;
 import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.history.LostHistory;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Endorsements;
@@ -45,6 +48,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /// Copies the objects of a repository that another store lacks. It keeps no state, so an
 /// interrupted copy resumes when it is run again.
@@ -98,6 +102,7 @@ public record RepositoryCopy(
         var layout = pass.layout;
         requireOwner();
         pass.listTarget();
+        requireNoLostHistory(pass);
         var endorsements = new Endorsements(source, layout);
         for (ObjectKey part : endorsements.objects(trusted)) {
             pass.one(part, _ -> endorsement(pass, endorsements, part));
@@ -148,6 +153,50 @@ public record RepositoryCopy(
                             Remedy.check("choose another directory or prefix for the copy"),
                             failed);
         }
+    }
+
+    /// Refuses to add the backups of an empty cluster to the only copy of the real ones. A daemon
+    /// that has lost its state and its store cannot know that they are suspect; see [LostHistory].
+    private void requireNoLostHistory(CopyPass pass) throws IOException {
+        if (sourceHasNewestOfTarget(pass)) {
+            return;
+        }
+        Optional<Backup> kept = BackupRepository.open(target, cluster).catalog().latest(trusted);
+        List<Backup> offered =
+                BackupRepository.open(source, cluster).catalog().backups().stream()
+                        .filter(backup -> backup.selectable(trusted))
+                        .toList();
+        if (kept.isEmpty() || offered.isEmpty() || offered.stream().anyMatch(Backup::accepted)) {
+            return;
+        }
+        BackupId end = kept.get().id();
+        BackupId first = offered.getFirst().id();
+        if (first.takenAt().isAfter(end.takenAt())
+                && LostHistory.lostMost(first.revision(), end.revision())
+                && !LostHistory.showsRestore(offered.getLast().id().revision())) {
+            throw ErrorCode.UNSAFE.error(
+                    "the target has backups up to revision %d that the source lacks, and the source's begin at revision %d, like those of an empty cluster"
+                            .formatted(end.revision(), first.revision()),
+                    "Nothing was copied.",
+                    Remedy.check("restore the cluster with the target as --store")
+                            .or(
+                                    Remedy.check(
+                                            "copy to another directory or prefix, if the earlier"
+                                                    + " data is not needed")));
+        }
+    }
+
+    /// Answers the usual case with one request, and without reading a catalog.
+    private boolean sourceHasNewestOfTarget(CopyPass pass) throws IOException {
+        var manifests = new TreeMap<BackupId, ObjectKey>();
+        for (String name : pass.keys(pass.layout.snapshots())) {
+            if (name.endsWith("/" + RepositoryLayout.MANIFEST)) {
+                var key = new ObjectKey(name);
+                RepositoryLayout.parseBackupKey(key, pass.layout.snapshots())
+                        .ifPresent(object -> manifests.put(object.id(), key));
+            }
+        }
+        return manifests.isEmpty() || source.find(manifests.lastEntry().getValue()).isPresent();
     }
 
     private static void endorsement(CopyPass pass, Endorsements endorsements, ObjectKey key)

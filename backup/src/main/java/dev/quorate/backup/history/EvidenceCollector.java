@@ -274,8 +274,11 @@ public final class EvidenceCollector {
                                         && !lineages.abandoned(backup.lineage()))
                         .toList();
         Optional<Manifest> latest = DataLossHeuristics.newest(eligible, trusted);
-        if (!situation.ownerMayRestore() || latest.isEmpty()) {
+        if (!situation.ownerMayRestore()) {
             return Optional.empty();
+        }
+        if (latest.isEmpty()) {
+            return historyElsewhere(file, comparisons);
         }
         LineageId lineage = latest.get().lineage();
         if (lineage.equals(situation.lineage())
@@ -293,11 +296,36 @@ public final class EvidenceCollector {
         long last = Math.max(latest.get().revision(), history.log().lastRevision(lineage));
         return Optional.of(
                 new LostHistory(
-                        latest.get(),
+                        lineage,
                         last,
                         sharedPast(file, history, lineage),
                         backups,
                         history.lineages()));
+    }
+
+    /// Returns the history that only the state knows, because this store was emptied or is another
+    /// one. A copy would bring the snapshot together with the backups that are left.
+    private Optional<LostHistory> historyElsewhere(SnapshotFile file, List<Comparison> comparisons)
+            throws IOException {
+        Optional<SnapshotEnd> last = ledger.lastEnd();
+        if (last.isEmpty()) {
+            return Optional.empty();
+        }
+        SnapshotEnd end = last.get();
+        boolean continues =
+                end.lineage().equals(situation.lineage())
+                        && file.revision() >= end.revision()
+                        && comparisons.stream().noneMatch(Comparison::differs);
+        if (continues) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new LostHistory(
+                        end.lineage(),
+                        end.revision(),
+                        Agreement.NOT_COMPARABLE,
+                        backups,
+                        lineages));
     }
 
     /// Returns whether the snapshot has passed through any state of a lineage or its past. If it

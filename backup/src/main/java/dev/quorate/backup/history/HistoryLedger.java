@@ -131,8 +131,13 @@ public record HistoryLedger(StoredClusterState state, String store) {
                 .toList();
     }
 
+    /// Returns the end of this manager's last snapshot that was not suspect, in any store.
+    Optional<SnapshotEnd> lastEnd() throws IOException {
+        return backups(state).lastEnd();
+    }
+
     Optional<SnapshotEnd> lastEnd(LineageId lineage) throws IOException {
-        return backups(state).lastEnd().filter(end -> end.lineage().equals(lineage));
+        return lastEnd().filter(end -> end.lineage().equals(lineage));
     }
 
     /// Returns the lineage that this manager wrote to last.

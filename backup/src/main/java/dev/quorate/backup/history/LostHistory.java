@@ -4,7 +4,6 @@ import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Catalog;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Lineages;
-import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.format.Agreement;
 import dev.quorate.backup.format.LineageId;
@@ -30,12 +29,12 @@ import java.util.stream.Stream;
 ///    the oldest backup, and is **lost**.
 /// 6. Nothing is comparable. It is **lost** if the cluster has another ID, or had lost it before.
 ///
-/// @param latest the newest backup that may be selected, in the lineage that would be replaced
+/// @param replaced the lineage of the newest backup that may be selected
 /// @param lastRevision the end of that lineage
 /// @param past whether the snapshot shares any data with that lineage
 /// @param lineages with the snapshot's own, unless its verdict opens one
 public record LostHistory(
-        Manifest latest, long lastRevision, Agreement past, Catalog backups, Lineages lineages) {
+        LineageId replaced, long lastRevision, Agreement past, Catalog backups, Lineages lineages) {
 
     /// What Quorate adds to the revision in every restore, unless the operator turns that off.
     /// etcd's documentation recommends the same for `--bump-revision`.
@@ -101,7 +100,7 @@ public record LostHistory(
             case EQUAL -> false;
             case DIFFERENT -> true;
             case NOT_COMPARABLE ->
-                    !lineage.clusterId().equals(latest.clusterId())
+                    !lineage.clusterId().equals(replaced.clusterId())
                             || backups.afterLostHistory(trusted).isPresent();
         };
     }

@@ -54,7 +54,12 @@ class LostHistoryTest {
         var catalog =
                 new Catalog("dev", backups, List.of(), List.of(), UnreadObjects.NONE, List.of());
         Optional<Suspicion> found =
-                new LostHistory(latest, END, past, catalog, Lineages.of(opened, List.of()))
+                new LostHistory(
+                                latest.lineage(),
+                                END,
+                                past,
+                                catalog,
+                                Lineages.of(opened, List.of()))
                         .suspicion(new Continuity.Continues(lineage), revision, KEY);
         return store(lineage, revision, found.stream().toList()).lostHistory();
     }

@@ -36,8 +36,9 @@ import java.util.Optional;
                 + " for all machines; restores still refuse their revisions.",
             "After HistoryLost, the cluster's present data becomes --latest, and the earlier"
                     + " backups expire again.",
-            "With --backup, accepts only the key count of that suspect backup. Restores then select"
-                    + " it, later backups are compared with it, and pruning resumes."
+            "With --backup, accepts only that suspect backup, with its key count or its lost"
+                    + " history. Restores then select it, later backups are compared with it, and"
+                    + " pruning resumes."
         },
         footer = {
             "  quorate backup accept-loss -c prod",
@@ -47,6 +48,9 @@ public final class BackupAcceptLossCommand extends BaseCommand {
     private static final String EFFECT =
             "Once it is accepted, --latest restores the data without the lost keys, and earlier"
                     + " backups expire again.";
+
+    private static final String GIVE_UP =
+            "Give up the earlier data, and make the present data the latest";
 
     @Mixin private ClusterOption option;
     @Mixin private ConfirmOptions confirm;
@@ -102,7 +106,10 @@ public final class BackupAcceptLossCommand extends BaseCommand {
         if (accept) {
             terminal.confirm(
                     confirm,
-                    "Accept that the cluster has " + Text.count(named.manifest().keys(), "key"));
+                    named.lostHistory()
+                            ? GIVE_UP
+                            : "Accept that the cluster has "
+                                    + Text.count(named.manifest().keys(), "key"));
             service.accept(named, caller(), terminal);
             text = "The key count of backup %s is accepted.".formatted(named.id());
         }
@@ -175,7 +182,7 @@ public final class BackupAcceptLossCommand extends BaseCommand {
                         || lost.isPresent();
         var accept = found && !confirm.dryRun;
         if (accept) {
-            terminal.confirm(confirm, "Stop reporting this loss");
+            terminal.confirm(confirm, lost.isPresent() ? GIVE_UP : "Stop reporting this loss");
             service.acceptLoss(inventory, lineage, caller());
             if (lost.isPresent()) {
                 acceptances.accept(lost.get().newest(), caller(), terminal);

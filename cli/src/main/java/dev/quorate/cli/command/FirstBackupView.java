@@ -6,6 +6,8 @@ import dev.quorate.app.backup.BackupInfo;
 import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.kit.KitUpdate;
 import dev.quorate.app.wiring.Services;
+import dev.quorate.backup.history.Branch;
+import dev.quorate.backup.history.HistoryLedger;
 import dev.quorate.cli.output.ExitCode;
 import dev.quorate.manager.control.Cluster;
 import dev.quorate.manager.plan.model.RestoreSuggestion;
@@ -61,11 +63,26 @@ public record FirstBackupView(
         try (Cluster cluster = services.clusters().open(name)) {
             if (first.backup().source().lostHistory()) {
                 terminal.next(restoreSteps(cluster).or(first.backup().source().acceptLoss()));
+            } else if (backsUpAMinority(cluster)) {
+                // One new member on an old address looks like an emptied one.
+                terminal.next(
+                        Subcommand.CLUSTER_STATUS
+                                .on(name)
+                                .comment("if the cluster's other members still exist")
+                                .or(Remedy.check("only if they are gone, restore the backups:"))
+                                .then(restoreSteps(cluster)));
+                return ExitCode.WARNINGS;
             } else {
                 terminal.next(daemonStep().then(checkRestore(cluster)));
             }
         }
         return first.backup().suspicions().isEmpty() ? ExitCode.DONE : ExitCode.WARNINGS;
+    }
+
+    private static boolean backsUpAMinority(Cluster cluster) throws IOException {
+        return HistoryLedger.findings(cluster.state()).stream()
+                .flatMap(findings -> findings.branches().stream())
+                .anyMatch(branch -> branch.own() && branch.standing() == Branch.Standing.MINORITY);
     }
 
     /// Returns the steps that restore the earlier backups into a cluster that has lost their data.

@@ -102,7 +102,9 @@ public final class ClusterFiles {
         NodeFiles saved = review.select(versions).open(identities);
         var history = new ArrayList<NodeFiles>();
         for (Version version : listing.versions().reversed()) {
-            if (version.opensWith(identities)) {
+            // With --files-at, the operator distrusts the later versions, and so their keys.
+            boolean excluded = choice.at().filter(version.savedAt()::isAfter).isPresent();
+            if (!excluded && version.opensWith(identities)) {
                 history.add(version.open(identities));
             }
         }

@@ -328,7 +328,7 @@ public final class KubeadmConfig {
             return false;
         }
         String value = valueOf(flag);
-        return value.startsWith("/")
+        return value.matches("(?s)(.*[=,])?/.*")
                 || Stream.of(value.split("[,/\\[\\]]|:\\d+(?=$|[,/])")).anyMatch(oldNodes::contains)
                 || oldNodes.contains(value);
     }

@@ -145,10 +145,21 @@ public record LoginCheck(String cluster, ExternalSpec access) {
     /// Returns the steps to log in as `root`. etcd enables authentication only if that user exists
     /// and has the role (`server/auth/store.go`, AuthEnable).
     private Remedy useRoot() {
-        return changeSpec(
-                "set external.auth to the user root and its password at the time of the backup",
-                "etcd.user=root and an etcd.passwordSecret with its password at the time of the"
-                        + " backup");
+        Remedy change =
+                changeSpec(
+                        "set external.auth to the user root and its password at the time of the"
+                                + " backup",
+                        "etcd.user=root and an etcd.passwordSecret with its password at the time of"
+                                + " the backup");
+        if (access.statefulSet().isPresent()) {
+            return change;
+        }
+        return Subcommand.CLUSTER_ADOPT
+                .on(cluster)
+                .with("--user", "root", "--password-file", "FILE")
+                .comment("FILE has the password from the time of the backup")
+                .or(Remedy.check("if the running cluster is down or rejects that password:"))
+                .then(change);
     }
 
     private Remedy useCertificate(Login login) {

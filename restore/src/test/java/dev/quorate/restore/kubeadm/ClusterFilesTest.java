@@ -121,6 +121,17 @@ class ClusterFilesTest {
     }
 
     @Test
+    void takesNoKeyFromAVersionAfterTheChosenTime() throws Exception {
+        save("cp1", old.key("intruder"), LATER);
+
+        ClusterFiles.Plan plan = select(Optional.of(POINT)).plan("new", EMPTY, LATER);
+
+        assertThat(plan.files().text(SavedNode.ENCRYPTION).orElseThrow())
+                .contains("key1")
+                .doesNotContain("intruder");
+    }
+
+    @Test
     void ignoresTheCasOfANodeThatWasFirstSavedAfterThePoint() throws Exception {
         save("fresh", new SavedNode("fresh", "192.0.2.21").with(CA, "other"), LATER);
 

@@ -99,6 +99,17 @@ class KubeadmConfigTest {
     }
 
     @Test
+    void omitsAFlagWithAPathInsideItsValue() {
+        old.apiServer(
+                "v1.34.3",
+                "token=jwt,priv-key=/etc/jwt.pem",
+                "oidc-issuer-url=https://id.example.com/a");
+
+        assertThat(config().omittedFlags())
+                .containsExactly("kube-apiserver --token=jwt,priv-key=/etc/jwt.pem");
+    }
+
+    @Test
     void keepsTheUsualKeyBesideAnEarlierOne() {
         old.apiServer("v1.34.3", "service-account-key-file=/etc/kubernetes/pki/sa-2025.pub");
 

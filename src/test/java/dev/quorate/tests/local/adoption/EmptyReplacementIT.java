@@ -1,9 +1,12 @@
 package dev.quorate.tests.local.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.quorate.tests.support.AdoptedRelease;
 import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.Directories;
+import dev.quorate.tests.support.EtcdProcess;
 import dev.quorate.tests.support.ExternalEtcd;
 import dev.quorate.tests.support.InProcessCli;
 import dev.quorate.tests.support.Quorate;
@@ -16,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 
 /// Adopts a new etcd on other addresses under the name and the store of a lost cluster.
 class EmptyReplacementIT {
@@ -35,6 +39,39 @@ class EmptyReplacementIT {
 
     private static String text(CommandRun run) {
         return (run.out() + run.err()).replaceAll("\\s+", " ");
+    }
+
+    @Test
+    void oneNewMemberOnAnOldAddressGetsTheRestoreCommandToo() throws Exception {
+        Path kit = directory.resolve("prod.kit");
+        Path store = Files.createDirectory(directory.resolve("store"));
+        try (ExternalEtcd etcd =
+                ExternalEtcd.start(
+                        AdoptedRelease.VERSION,
+                        directory.resolve("lost"),
+                        1,
+                        ExternalEtcd.Transport.PLAIN)) {
+            etcd.addMember();
+            etcd.addMember();
+            etcd.etcdctl("put", "real", "data");
+            String adopt =
+                    "cluster adopt --yes --confirm prod --endpoints %s --store file://%s --recovery-kit %s"
+                            .formatted(etcd.urls().getFirst(), store, kit);
+            run(new InProcessCli(directory.resolve("lost-manager")), adopt).expect(0);
+            etcd.members().forEach(EtcdProcess::kill);
+            Directories.delete(etcd.member(1).dataDirectory());
+            // The first member names only itself in --initial-cluster.
+            etcd.member(1).start();
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .until(() -> etcd.etcdctl(etcd.member(1), "get", "real").isEmpty());
+
+            var laptop = new InProcessCli(quorate.stateRoot());
+            assertThat(text(run(laptop, adopt).expect(3)))
+                    .contains("quorate restore run -c prod --latest", "only if they are gone");
+            assertThat(text(run(laptop, "cluster status")))
+                    .contains("quorate restore run -c prod --latest");
+        }
     }
 
     @Test

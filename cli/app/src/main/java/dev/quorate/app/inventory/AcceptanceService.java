@@ -45,18 +45,20 @@ public final class AcceptanceService {
 
     /// A history that the cluster has lost.
     ///
-    /// @param end its last point, as an argument for `--to-revision`
+    /// @param end its last point, as an argument for `--to-revision` if the store has it
     /// @param newest the backup whose acceptance gives it up
     public record Lost(String end, Backup newest) {}
 
-    /// Returns the history that `--latest` restores, if the cluster no longer has it.
+    /// Returns the history that the cluster no longer has, if any.
     public Optional<Lost> lostHistory() throws IOException {
         StoredHistory history = history();
         Optional<Backup> newest =
                 history.backups().awaitingAcceptance(trusted()).filter(Backup::lostHistory);
-        return newest.flatMap(backup ->
+        String end =
                 history.latest()
-                        .map(range -> new Lost(range.lineage() + "@" + range.last(), backup)));
+                        .map(range -> range.lineage() + "@" + range.last())
+                        .orElse("its last backup, which is not in this store");
+        return newest.map(backup -> new Lost(end, backup));
     }
 
     private StoredHistory history() throws IOException {

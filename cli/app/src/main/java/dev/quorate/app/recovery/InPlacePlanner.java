@@ -143,6 +143,13 @@ public final class InPlacePlanner implements Closeable {
             return fromCluster.isPresent() ? StoreChoice.CONFIGURED : givenStore();
         }
 
+        /// Names another cluster's backups, so that a restore of yet other ones does not resume
+        /// this one. Two sites may use one name.
+        String otherSource() {
+            String in = store.map(address -> " in " + address.id()).orElse("");
+            return fromCluster.map(name -> " of " + name + in).orElse("");
+        }
+
         private StoreChoice givenStore() {
             return store.map(StoreChoice::of).orElse(StoreChoice.CONFIGURED);
         }
@@ -330,10 +337,9 @@ public final class InPlacePlanner implements Closeable {
 
     /// Plans `restore run --in-place`.
     public InPlacePlan planRestore(RestoreTarget target) throws IOException, InterruptedException {
-        String from = cluster.options().fromCluster().map(" of "::concat).orElse("");
-        Request request =
-                cluster.request(
-                        Request.Kind.RESTORE, target.kind() + " " + target.requested() + from);
+        String arguments =
+                target.kind() + " " + target.requested() + cluster.options().otherSource();
+        Request request = cluster.request(Request.Kind.RESTORE, arguments);
         DataReport report = report();
         if (resumes(request, report)) {
             return resumption(report);

@@ -187,7 +187,7 @@ is_unused() {
 # unpack DIRECTORY CHECKSUMS. Unpacks standard input into a new directory, and stays there. Returns 1 on a mismatch.
 # Upload.java describes the input. CHECKSUMS is input for sha256sum, or a hyphen for the list at the end of the archive.
 unpack() {
-    local checksums="$2" compression bytes name
+    local checksums="$2" compression bytes name size
     enter_new "$1"
     read -r compression || exit
     set -- -x --no-same-owner --read-full-records --record-size 256K
@@ -196,8 +196,9 @@ unpack() {
     [ "$checksums" != - ] || checksums=$(cat ./SHA256SUMS) || return 1
     printf %s "$checksums" | sha256sum --status -c || return 1
     [ ! -f ./LENGTHS ] || while read -r bytes name; do
-        fallocate -l "$bytes" "./$name" 2>/dev/null ||
-            head -c $((bytes - $(stat -c %s "./$name"))) /dev/zero >>"./$name" || exit
+        fallocate -l "$bytes" "./$name" 2>/dev/null && continue
+        size=$(stat -c %s "./$name") || exit
+        head -c $((bytes - size)) /dev/zero >>"./$name" || exit
     done <./LENGTHS
     rm -f ./SHA256SUMS ./LENGTHS
 }

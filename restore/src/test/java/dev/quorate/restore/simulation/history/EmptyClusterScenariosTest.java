@@ -1,17 +1,20 @@
 package dev.quorate.restore.simulation.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.history.HistoryFindings;
 import dev.quorate.backup.history.StoredHistory;
 import dev.quorate.backup.snapshot.mvcc.SmallEtcd;
 import dev.quorate.backup.store.BackupStore;
+import dev.quorate.backup.store.StoredObject;
 
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +23,49 @@ import java.util.List;
 class EmptyClusterScenariosTest {
 
     @TempDir private Path directory;
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void secondaryKeepsItsLatestPointIfThePrimaryWasLostToo(boolean sameId, boolean keepsState)
+            throws Exception {
+        try (var world = new HistoryWorld(directory, 1, true, store -> store)) {
+            Node node = world.addProduction();
+            node.write(9);
+            node.backUp();
+            world.copyToSecondary();
+            long revision = node.revision();
+
+            try (var objects = world.primary.list(HistoryWorld.CLUSTER + "/")) {
+                for (StoredObject object : objects.toList()) {
+                    world.primary.delete(object.key());
+                }
+            }
+            // Unlike a bucket, a directory store counts as unmounted without the cluster's folder.
+            Files.createDirectories(
+                    node.cluster()
+                            .backupStore()
+                            .directory()
+                            .orElseThrow()
+                            .resolve(HistoryWorld.CLUSTER));
+            node.etcd.data = world.emptyHistory();
+            node.etcd.clusterId += sameId ? 0 : 1;
+            if (!keepsState) {
+                node.loseState();
+            }
+            world.pass(Duration.ofDays(1));
+            node.backUp();
+            node.write(40);
+            node.backUp();
+
+            if (keepsState) {
+                world.copyToSecondary();
+            } else {
+                assertThatThrownBy(world::copyToSecondary)
+                        .hasMessageContaining("like those of an empty cluster");
+            }
+            assertThat(Restores.on(node, world.secondary).latest().revision()).isEqualTo(revision);
+        }
+    }
 
     @ParameterizedTest
     @CsvSource({"true, true", "true, false", "false, true", "false, false"})

@@ -152,6 +152,9 @@ final class IntegrityRules {
                                         .with(branch.id())
                                         .comment("only if the data here is the real cluster's"))
                         .orElse(Remedy.NONE);
+        Remedy restore =
+                Remedy.check("if the other members are gone for good, restore the backups:")
+                        .then(RestoreSuggestion.afterLoss(facts.spec()));
         var condition =
                 switch (own.map(BranchSummary::standing).orElse(Branch.Standing.ELIGIBLE)) {
                     case ELIGIBLE ->
@@ -181,7 +184,8 @@ final class IntegrityRules {
                                                                     + " lists, and start the other"
                                                                     + " members")
                                                     .then(window)
-                                                    .then(choose));
+                                                    .then(choose)
+                                                    .or(restore));
                 };
         return Optional.of(condition);
     }

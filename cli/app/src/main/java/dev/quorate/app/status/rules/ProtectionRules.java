@@ -87,7 +87,7 @@ final class ProtectionRules {
                         .filter(last -> revision - last.revision() >= RevisionBump.REVISIONS / 2)
                         .isPresent();
         if (!behind
-                || facts.history().lost().isPresent()
+                || IntegrityRules.historyLost(facts).isPresent()
                 || facts.record().inPlace().isEmpty()
                 || facts.record().state() != State.ACTIVE) {
             return Optional.empty();
