@@ -8,6 +8,8 @@ import dev.quorate.tests.support.CommandRun;
 import dev.quorate.tests.support.Directories;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -139,6 +141,34 @@ class LostHistoryScenariosTest {
                             .contains(
                                     "lost its data",
                                     "quorate dr recover-quorum -c prod --from etcd1");
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void realClusterThatReturnsIsTheLatestAgain(boolean takeover) throws IOException {
+        AdoptedStory.play(
+                Installation.SYSTEMD,
+                story -> {
+                    Path kit = story.deployment.root.resolve("prod.kit");
+                    story.run("cluster apply --yes --recovery-kit " + kit).expect(0);
+                    story.deployment.pass(30);
+                    backUp(story, 0);
+                    Runnable bringBack = story.site.takeDiskImages();
+                    reinstall(story);
+                    if (takeover) {
+                        Directories.delete(story.deployment.home());
+                        story.run("cluster adopt --yes --recovery-kit " + kit).expect(3);
+                    }
+                    backUp(story, 3);
+
+                    bringBack.run();
+                    story.forgetWrites();
+                    story.deployment.pass(8);
+
+                    String returned = story.run("backup now -o json").json().path("id").asString();
+                    assertThat(base(story, "--latest --recovery-kit " + kit)).isEqualTo(returned);
+                    assertThat(status(story)).doesNotContain("lost its data");
                 });
     }
 

@@ -299,8 +299,25 @@ public final class EvidenceCollector {
                         lineage,
                         last,
                         sharedPast(file, history, lineage),
+                        file.revision() >= last && hasPassedThrough(file, latest.get()),
                         backups,
                         history.lineages()));
+    }
+
+    /// Compares by the digest, and by HashKV, which needs no key and so works after a takeover.
+    private boolean hasPassedThrough(SnapshotFile file, Manifest backup)
+            throws IOException, InterruptedException {
+        // Every cluster starts with the same revision 1.
+        if (backup.revision() == 1) {
+            return false;
+        }
+        List<RecordedState> state = List.of(RecordedState.of(backup));
+        if (SnapshotDigests.compare(file, OptionalLong.empty(), state, new DigestKey(key))
+                .containsValue(Agreement.EQUAL)) {
+            return true;
+        }
+        return file.hashKv(backup.revision(), backup.compactRevision()) instanceof HashKv.Hash hash
+                && hash.matches((int) backup.hashKv());
     }
 
     /// Returns the history that only the state knows, because this store was emptied or is another
@@ -324,6 +341,7 @@ public final class EvidenceCollector {
                         end.lineage(),
                         end.revision(),
                         Agreement.NOT_COMPARABLE,
+                        /* hasLatest= */ false,
                         backups,
                         lineages));
     }

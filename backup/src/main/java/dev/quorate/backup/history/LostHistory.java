@@ -20,21 +20,28 @@ import java.util.stream.Stream;
 /// first of these rules that applies decides:
 ///
 /// 1. The lineage has a backup that may be selected, or is a minority or one side of a fork.
-///    Nothing is replaced.
+///    Nothing is replaced. The same holds if the real cluster has returned with its data.
 /// 2. The lineage has lost the history before, or was restored from one that has. It is **still
 ///    lost** however far it grows, unless a restore has raised its revision since.
 /// 3. The revision shows a restore; see [#showsRestore]. The history is **not lost**.
 /// 4. At most half of the revisions are left. It is **lost**.
 /// 5. The data has passed through a backed-up state, and is **not lost**. Or it differs even from
 ///    the oldest backup, and is **lost**.
-/// 6. Nothing is comparable. It is **lost** if the cluster has another ID, or had lost it before.
+/// 6. Nothing is comparable. It is **lost** if the cluster has another ID, or had lost it before
+///    and still has that data.
 ///
 /// @param replaced the lineage of the newest backup that may be selected
 /// @param lastRevision the end of that lineage
 /// @param past whether the snapshot shares any data with that lineage
+/// @param hasLatest whether the snapshot has passed through that newest backup, and reached the end
 /// @param lineages with the snapshot's own, unless its verdict opens one
 public record LostHistory(
-        LineageId replaced, long lastRevision, Agreement past, Catalog backups, Lineages lineages) {
+        LineageId replaced,
+        long lastRevision,
+        Agreement past,
+        boolean hasLatest,
+        Catalog backups,
+        Lineages lineages) {
 
     /// What Quorate adds to the revision in every restore, unless the operator turns that off.
     /// etcd's documentation recommends the same for `--bump-revision`.
@@ -60,7 +67,7 @@ public record LostHistory(
     }
 
     Optional<Suspicion> suspicion(Continuity continuity, long revision, VerifyingKey trusted) {
-        if (!replaces(continuity, trusted) || !isLost(continuity, revision, trusted)) {
+        if (hasLatest || !replaces(continuity, trusted) || !isLost(continuity, revision, trusted)) {
             return Optional.empty();
         }
         return Optional.of(new Suspicion(Suspicion.Cause.HISTORY_LOST, describe(lastRevision)));
@@ -101,7 +108,8 @@ public record LostHistory(
             case DIFFERENT -> true;
             case NOT_COMPARABLE ->
                     !lineage.clusterId().equals(replaced.clusterId())
-                            || backups.afterLostHistory(trusted).isPresent();
+                            || (backups.afterLostHistory(trusted).isPresent()
+                                    && !(continuity instanceof Continuity.RolledBack));
         };
     }
 

@@ -58,6 +58,7 @@ class LostHistoryTest {
                                 latest.lineage(),
                                 END,
                                 past,
+                                false,
                                 catalog,
                                 Lineages.of(opened, List.of()))
                         .suspicion(new Continuity.Continues(lineage), revision, KEY);

@@ -50,7 +50,7 @@ record DeleteSearch(RestorableCatalog catalog, LogSearch log, SnapshotHistorySea
                         catalog.trusted().orElseThrow(),
                         Instant.now());
 
-        for (var lineage : begunBy(until)) {
+        for (var lineage : catalog.withoutLost(begunBy(until))) {
             var chapter =
                     timeline.lineageHistories().stream()
                             .filter(of -> of.lineage().equals(lineage))

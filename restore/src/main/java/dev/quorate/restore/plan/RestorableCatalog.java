@@ -108,9 +108,15 @@ public record RestorableCatalog(
                 .orElse(RecoveryWindow.EMPTY);
     }
 
-    /// Returns whether a lineage is of a cluster that has lost its history; see [Catalog#isLost].
-    boolean isLost(LineageId lineage) {
-        return trusted.filter(key -> backups.isLost(lineage, key)).isPresent();
+    /// Leaves out the lineages of a cluster that has lost its history, unless there are no others;
+    /// see [Catalog#isLost]. Only a target that names such a lineage or its backup restores it.
+    List<LineageId> withoutLost(List<LineageId> lineages) {
+        List<LineageId> real =
+                lineages.stream()
+                        .filter(lineage ->
+                                trusted.filter(key -> backups.isLost(lineage, key)).isEmpty())
+                        .toList();
+        return real.isEmpty() ? lineages : real;
     }
 
     /// Returns the restorable lineages, most recent first.

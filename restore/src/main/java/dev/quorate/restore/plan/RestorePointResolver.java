@@ -174,10 +174,8 @@ public record RestorePointResolver(
                         .filter(lineage -> ranges.find(lineage, revision).isPresent())
                         .filter(wanted::fits)
                         .toList();
-        if (!lineages.stream().allMatch(catalog::isLost)) {
-            // An empty cluster counts from revision 1 again.
-            lineages = lineages.stream().filter(lineage -> !catalog.isLost(lineage)).toList();
-        }
+        // An empty cluster counts from revision 1 again.
+        lineages = catalog.withoutLost(lineages);
         // An older lineage must not stand in for a revision that a mismatch refuses.
         if (lineages.isEmpty() || mismatchAt(wanted).isPresent()) {
             return unreachable(

@@ -39,7 +39,7 @@ record TimeSearch(RestorableCatalog catalog, LogSearch log, Optional<LiveRevisio
     Answer at(Instant time) throws IOException {
         var before = Optional.<NearestPoint>empty();
         var after = Optional.<NearestPoint>empty();
-        for (var lineage : catalog.lineages()) {
+        for (var lineage : catalog.withoutLost(catalog.lineages())) {
             var answer = at(lineage, time);
             if (!(answer instanceof Outside(var earlier, var later))) {
                 return answer;

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 
 /// Adopts a new etcd on other addresses under the name and the store of a lost cluster.
 class EmptyReplacementIT {
@@ -80,6 +81,8 @@ class EmptyReplacementIT {
         Path store = Files.createDirectory(directory.resolve("store"));
         try (ExternalEtcd lost = start("lost")) {
             lost.etcdctl("put", "real", "data");
+            lost.etcdctl("put", "gone", "soon");
+            lost.etcdctl("del", "gone");
             var manager = new InProcessCli(directory.resolve("lost-manager"));
             run(
                             manager,
@@ -100,7 +103,7 @@ class EmptyReplacementIT {
         var laptop = new InProcessCli(quorate.stateRoot());
         try (ExternalEtcd fresh = start("fresh")) {
             // It has more keys and revisions than the lost cluster.
-            for (int i = 0; i < 3; i++) {
+            for (int i = 0; i < 5; i++) {
                 fresh.etcdctl("put", "installer" + i, "value");
             }
 
@@ -122,6 +125,17 @@ class EmptyReplacementIT {
             assertThat(laptop.stateRoot().resolve("clusters/prod/cluster.yaml"))
                     .content()
                     .doesNotContain("192.0.2.1");
+            assertThat(
+                            text(
+                                    run(
+                                                    laptop,
+                                                    "restore plan --before-delete gone"
+                                                            + " --recovery-kit %s",
+                                                    kit)
+                                            .expect(0)))
+                    .contains("Target revision 3");
+            assertThat(text(run(laptop, "restore plan --to-time %s", Instant.now()).expect(8)))
+                    .containsPattern("nearest available point with --to-revision \\S+@4 ");
             assertThat(text(run(laptop, "backup status")))
                     .contains("next: quorate restore run -c prod --latest");
 
