@@ -154,7 +154,7 @@ class LostHistoryScenariosTest {
                     story.run("cluster apply --yes --recovery-kit " + kit).expect(0);
                     story.deployment.pass(30);
                     backUp(story, 0);
-                    Runnable bringBack = story.site.takeDiskImages();
+                    Runnable returnOfOldDisks = story.site.takeDiskImages();
                     reinstall(story);
                     if (takeover) {
                         Directories.delete(story.deployment.home());
@@ -162,7 +162,7 @@ class LostHistoryScenariosTest {
                     }
                     backUp(story, 3);
 
-                    bringBack.run();
+                    returnOfOldDisks.run();
                     story.forgetWrites();
                     story.deployment.pass(8);
 

@@ -250,7 +250,7 @@ public final class Terminal implements ProgressListener {
         }
     }
 
-    /// Returns whether a person can answer a prompt.
+    /// Returns whether the operator can answer a prompt.
     public boolean isInteractive(ConfirmOptions options) {
         return !options.noInput && environment.terminal();
     }

@@ -71,9 +71,11 @@ public final class KitReader {
     /// Like [#isInState], but returns false if the state's cluster of that name is another one.
     public boolean hasKeyOf(RecoveryKit kit) throws IOException {
         Optional<StoredClusterState> state = clusters.managerState().cluster(kit.cluster());
-        return state.isPresent()
-                && state.get().openPki().signer().verifyingKey().andPredecessors().stream()
-                        .anyMatch(key -> key.fingerprint().equals(kit.fingerprint()));
+        if (state.isEmpty()) {
+            return false;
+        }
+        return state.get().openPki().signer().verifyingKey().andPredecessors().stream()
+                .anyMatch(key -> key.fingerprint().equals(kit.fingerprint()));
     }
 
     /// Returns why the kit does not recover the next backup of its cluster, as a clause, or empty
