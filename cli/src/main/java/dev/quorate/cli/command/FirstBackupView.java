@@ -90,6 +90,11 @@ public record FirstBackupView(
         // Status has yet to learn of those backups.
         var _ = services.inventory(cluster).scan();
         Remedy missing = checkRestore(cluster);
+        if (cluster.can(Capability.REPLACE_DATA)) {
+            terminal.remark(
+                    "if the backups have users, the restore first checks Quorate's login against"
+                            + " them");
+        }
         Remedy restore = RestoreSuggestion.afterLoss(cluster.spec());
         return cluster.can(Capability.REPLACE_DATA) ? missing.then(restore) : restore;
     }

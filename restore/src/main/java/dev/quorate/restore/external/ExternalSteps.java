@@ -144,7 +144,12 @@ public final class ExternalSteps {
             throw ErrorCode.UNSUPPORTED_VERSION.error(
                     "cannot restore a backup of etcd %s: the oldest etcd installed for a member is %s"
                             .formatted(needed, running),
-                    Subcommand.BACKUP_LIST.on(cluster.name()).comment("shows the other backups"));
+                    Remedy.check("install etcd %s on every member".formatted(needed.line()))
+                            .or(
+                                    Remedy.check(
+                                            "choose an earlier point, if the backups have one of"
+                                                    + " etcd "
+                                                    + running.line())));
         }
     }
 

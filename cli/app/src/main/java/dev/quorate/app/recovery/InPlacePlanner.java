@@ -314,7 +314,12 @@ public final class InPlacePlanner implements Closeable {
     /// replacement that the record lacks.
     private DataReport report() throws IOException, InterruptedException {
         InPlaceDriver driver = cluster.driver();
-        DataReport report = driver.report(view);
+        DataReport report;
+        try {
+            report = driver.report(view);
+        } catch (OperatorException refused) {
+            throw RestoreReadiness.refute(cluster.handle(), refused);
+        }
         if (cluster.statefulSet().isPresent()
                 && DataReplacement.catchUp(
                         cluster.handle().state(), report, driver::report, Set.of())) {
