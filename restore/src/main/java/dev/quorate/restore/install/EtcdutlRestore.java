@@ -84,6 +84,10 @@ public record EtcdutlRestore(
     @Override
     public List<Path> prepareAll(List<Target> targets, NewCluster formed)
             throws IOException, InterruptedException {
+        if (targets.isEmpty()) {
+            // A repeated phase finds all members staged.
+            return List.of();
+        }
         Target first = targets.getFirst();
         boolean move = mayMove(targets);
         FanOut.onAll(
