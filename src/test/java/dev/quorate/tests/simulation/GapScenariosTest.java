@@ -43,7 +43,8 @@ class GapScenariosTest {
             var refused =
                     story.run("backup accept-loss --backup " + taken.json().path("id").asString());
 
-            assertThat(refused.expect(6).err()).contains("only a key count can be accepted");
+            assertThat(refused.expect(6).err())
+                    .contains("only a key count or a lost history can be accepted");
         });
     }
 
