@@ -14,6 +14,9 @@ JAVA_HOME=${JAVA25_HOME:-${JAVA_HOME:-}}
 find_java
 java_version=${java_version//\"/}
 
+# shellcheck source=cli/src/dist/licenses.sh
+. "$root/cli/src/dist/licenses.sh"
+
 # Raise this after each quarterly security update of the JDK.
 java_minimum=25.0.5
 
@@ -35,7 +38,10 @@ install_program() {
     install -D -m 644 "$jar" "$1/lib/quorate.jar"
     install -D -m 644 -t "$1/lib/native/$(uname -m)" "$(dirname "$jar")/native/$(uname -m)"/*.so
     # Only "mvn -Pdist" collects the licenses.
-    [ ! -d "$(dirname "$jar")/licenses" ] || cp -r --no-preserve=mode "$(dirname "$jar")/licenses" "$1"
+    if [ -d "$(dirname "$jar")/licenses" ]; then
+        cp -r --no-preserve=mode "$(dirname "$jar")/licenses" "$1"
+        check_java_licenses "$1/licenses" "$jar"
+    fi
 }
 
 # Installs a Java runtime into the directory $1.
@@ -47,16 +53,29 @@ install_runtime() {
     grep -E '^(IMPLEMENTOR_VERSION|JAVA_RUNTIME_VERSION)=' "$java_home/release" >>"$1/runtime/release"
     # jlink copies the build machine's CAs. Quorate reads those of the machine where it runs.
     rm "$1/runtime/lib/security/cacerts"
+    install_runtime_license "$1/runtime"
+}
+
+# Prints the directory of the etcd release $1. The other arguments start Quorate, which obtains the release if necessary.
+etcd_directory() {
+    "${@:2}" etcd install "$1" -o json | sed -n 's/^ *"directory" *: "\(.*\)".*/\1/p'
 }
 
 # Installs the etcd releases $3 into the directory $1, where the launcher looks for them. The jar $2 obtains them.
 install_etcd() {
-    local version release
+    local version release missing
     for version in $3; do
-        release=$("$java_home/bin/java" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED -jar "$2" etcd install "$version" -o json |
-            sed -n 's/^ *"directory" *: "\(.*\)".*/\1/p')
+        release=$(etcd_directory "$version" "$java_home/bin/java" -XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED -jar "$2")
         find -L "$release" -maxdepth 1 -type f \( -name etcd -o -name etcdctl -o -name etcdutl \) -exec install -D -t "$1/etcd/$version" {} +
+        missing=$(record_go_modules "$1/etcd/$version")
+        if [ -n "$missing" ] && [[ " $bundled_etcd " == *" $version "* ]]; then
+            refuse_unlicensed "$missing" cli/src/dist/go-licenses
+        elif [ -n "$missing" ]; then
+            # An operator may need a further release for a recovery, which this must not prevent.
+            printf 'warning: do not distribute this image, because these components of etcd %s have no license text:\n%s\n' "$version" "$missing" >&2
+        fi
     done
-    install -m 644 "$root/cli/src/dist/licenses/etcd.txt" "$1/etcd/NOTICE"
+    install -m 644 "$license_texts/etcd.txt" "$1/etcd/NOTICE"
+    install -m 644 -t "$1/etcd" "$license_texts/go-licenses.txt"
     install -m 644 "$root/LICENSE" "$1/etcd/Apache-2.0.txt"
 }
