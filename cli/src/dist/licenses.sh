@@ -61,7 +61,7 @@ go_modules() {
 record_go_modules() {
     local program
     for program in "$1"/etcd*; do
-        go_modules "$program" >/dev/null || echo "the modules of ${program##*/}, which has no build information"
+        [ -n "$(go_modules "$program")" ] || echo "the modules of ${program##*/}, which has no build information"
     done
     { echo std && { go_modules "$1"/etcd* || true; }; } >"$1/go-modules.txt"
     awk 'NR == FNR { if ($1 == "Module:") licensed[$2]; next } !($1 in licensed)' "$license_texts/go-licenses.txt" "$1/go-modules.txt"
