@@ -19,6 +19,12 @@ updates:
       etcd:
         patterns: ["*"]
   - package-ecosystem: pip
+    directory: /src/test/ansible
+    schedule: {interval: monthly}
+    groups:
+      ansible:
+        patterns: ["*"]
+  - package-ecosystem: pip
     directory: /.github/site
     schedule: {interval: monthly}
     groups:

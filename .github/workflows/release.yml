@@ -43,7 +43,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with: {pattern: release-*, path: built}
-      # Both builds have the chart and the licenses, which do not depend on the architecture.
+      # Both builds have the chart, the role and the licenses, which do not depend on the architecture.
       - name: Check and combine the files
         run: |
           mkdir -p target/release

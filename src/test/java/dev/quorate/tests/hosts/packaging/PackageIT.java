@@ -241,6 +241,12 @@ class PackageIT {
             host.upload(packages.resolve("quorate-0.0.0-test-chart.tgz"), "/root/chart.tgz");
             assertThat(host.succeed("tar -xOf /root/chart.tgz quorate/Chart.yaml"))
                     .contains("\nversion: 0.0.0-test", "appVersion: 0.0.0-test");
+            host.upload(
+                    packages.resolve("quorate-0.0.0-test-ansible.tar.gz"),
+                    "/root/quorate-VERSION-ansible.tar.gz");
+            Guide.type(host, Guide.read("docs/start/ansible.md").script("Install the role"))
+                    .expect(0);
+            host.succeed("test -s /root/roles/quorate/tasks/main.yml");
 
             // This user cannot write a startup cache.
             var version = host.ssh("quorate --version").expect(0);

@@ -117,7 +117,7 @@ class ReleaseIT {
                     cd first; git init -q; git add -A; git -c user.name=test -c user.email=test commit -qm sources
                     """
                             + guide.script("Build a release"));
-            assertThat(files.succeed(guide.script("Verify a release")).lines()).hasSize(10);
+            assertThat(files.succeed(guide.script("Verify a release")).lines()).hasSize(11);
         } finally {
             shell.run("gpgconf --kill all");
         }

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.quorate.manager.release.Machine;
 import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.TestCache;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -38,6 +40,25 @@ public final class Workstation {
                         "HELM_CACHE_HOME", directory.resolve("helm").toString(),
                         "HELM_CONFIG_HOME", directory.resolve("helm").toString(),
                         "HELM_DATA_HOME", directory.resolve("helm").toString()));
+    }
+
+    /// Returns a shell with Ansible, and with a copy of Quorate's role in `roles`. Installs Ansible
+    /// on first use, and skips the test if this machine cannot.
+    public static Workstation withAnsible(Path directory) throws IOException, InterruptedException {
+        var controller =
+                new Workstation(
+                        directory,
+                        Map.of(
+                                "PATH",
+                                TestCache.program("ansible/install") + ":" + System.getenv("PATH"),
+                                "ANSIBLE_HOME",
+                                directory.resolve(".ansible").toString(),
+                                "LC_ALL",
+                                "C.UTF-8",
+                                "ROLES",
+                                Script.ROOT.resolve("cli/src/dist/ansible").toString()));
+        controller.succeed("cp -r \"$ROLES\" roles");
+        return controller;
     }
 
     /// Returns a shell without Helm and kubectl.

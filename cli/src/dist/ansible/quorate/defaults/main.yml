@@ -1,0 +1,6 @@
+---
+# meta/argument_specs.yml describes all variables.
+quorate_packages: []
+quorate_adopt: {}
+quorate_spec: {}
+quorate_credentials: {}

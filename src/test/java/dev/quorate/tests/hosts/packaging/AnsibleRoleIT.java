@@ -1,0 +1,223 @@
+package dev.quorate.tests.hosts.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.quorate.tests.local.installation.Guide;
+import dev.quorate.tests.support.AdoptedRelease;
+import dev.quorate.tests.support.CommandRun;
+import dev.quorate.tests.support.MinioServer;
+import dev.quorate.tests.support.hosts.Artifacts;
+import dev.quorate.tests.support.hosts.SystemdEtcd;
+import dev.quorate.tests.support.hosts.TestHost;
+import dev.quorate.tests.support.hosts.TestHosts;
+import dev.quorate.tests.support.hosts.Workstation;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Base64;
+
+/// Runs the playbook of `docs/start/ansible.md` against test hosts. Every run has `-vvv --diff`,
+/// and is searched for secrets.
+class AnsibleRoleIT {
+    private static final String SECRET = MinioServer.ROOT.secretAccessKey();
+    private static final String DAEMON = "systemctl show quorate -P InvocationID";
+    private static final String QUORATE = "set -a; . /etc/quorate/store.env; quorate ";
+    private static final String WAITING_KIT = "/var/lib/quorate-new-kit-prod/prod.kit";
+
+    @TempDir private Path directory;
+    private Workstation controller;
+    private Path kit;
+
+    @BeforeEach
+    void prepareController() throws Exception {
+        controller = Workstation.withAnsible(directory);
+        kit = Files.createDirectory(directory.resolve("kits")).resolve("prod.kit");
+    }
+
+    @Test
+    void adoptsACluster() throws Exception {
+        try (var etcd = SystemdEtcd.start(SystemdEtcd.Style.KUBESPRAY, AdoptedRelease.VERSION);
+                var s3 = startStore(etcd.hosts())) {
+            TestHost node = etcd.hosts().host(1);
+            String playbook = prepare(etcd.hosts(), node, s3).yaml();
+            node.succeed(etcd.etcdctl(node) + "put /app/greeting hello");
+
+            assertThat(play(playbook, "--check").expect(0).out()).contains("changed=3 ");
+            node.succeed("test ! -e /usr/bin/quorate -a ! -e /var/lib/quorate");
+            assertThat(kit).doesNotExist();
+
+            play(playbook, "").expect(0);
+            String saved = Files.readString(kit);
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(kit)))
+                    .isEqualTo("rw-------");
+            assertNoKitOn(node, saved);
+            node.succeed("test -s /var/lib/quorate/identities/prod.txt");
+            assertChangesNothing(playbook, node);
+
+            refusesToConfirmOrTakeOver(playbook, node);
+            keepsBothOfTwoKits(playbook, node, saved);
+            failsWhileEtcdIsNotTheOneInTheBackups(playbook, etcd);
+            assertThat(kit).hasContent(saved);
+        }
+    }
+
+    private void refusesToConfirmOrTakeOver(String playbook, TestHost node) throws IOException {
+        assertThat(play(playbook.replace("discover: true", "confirm: prod"), "").expect(2).out())
+                .contains("quorate_adopt cannot have the option confirm");
+
+        node.succeed("systemctl stop quorate; mv /var/lib/quorate /var/lib/lost");
+        assertThat(play(playbook, "").expect(2).out()).contains("never takes over backups");
+        assertThat(play(playbook.replace("prod.kit", "new.kit"), "").expect(2).out())
+                .contains("already has backups that were not made from this state directory");
+        assertThat(kit.resolveSibling("new.kit")).doesNotExist();
+        node.succeed("rm -rf /var/lib/quorate; mv /var/lib/lost /var/lib/quorate");
+    }
+
+    /// The host has a kit of an interrupted run, which differs from the controller's.
+    private void keepsBothOfTwoKits(String playbook, TestHost node, String saved)
+            throws IOException {
+        String other = "# Another copy\n" + saved;
+        node.upload(Files.writeString(directory.resolve("other"), other), WAITING_KIT);
+
+        assertThat(play(playbook, "").expect(2).out()).contains("Keep both files");
+
+        assertThat(controller.succeed("cat kits/prod.kit.*")).isEqualTo(other.strip());
+        assertNoKitOn(node, saved);
+    }
+
+    private void failsWhileEtcdIsNotTheOneInTheBackups(String playbook, SystemdEtcd etcd)
+            throws IOException {
+        etcd.nodes().forEach(etcd::wipe);
+        etcd.nodes().forEach(node -> node.succeed("systemctl start --no-block etcd"));
+        etcd.nodes().forEach(etcd::awaitHealthy);
+        String changed = playbook + "          installation: systemd\n";
+
+        assertThat(play(changed, "").expect(2).out())
+                .contains("needs your attention (exit code 3)", "does not have the data");
+        assertThat(play(changed, "").expect(2).out())
+                .contains("This etcd does not have the data in the backups", "changed=0 ");
+
+        etcd.hosts().host(1).succeed(QUORATE + "backup accept-loss -c prod --yes");
+        play(changed, "").expect(0);
+        etcd.hosts().host(1).succeed("systemctl is-active quorate");
+    }
+
+    @Test
+    void appliesASpec() throws Exception {
+        try (var hosts = TestHosts.start(4);
+                var s3 = startStore(hosts)) {
+            TestHost manager = hosts.host(4);
+            Guide page = prepare(hosts, manager, s3);
+            String playbook =
+                    page.yaml().split(" +quorate_adopt:")[0] + page.section("Apply a spec").yaml();
+            manager.upload(hosts.identityFile(), "/etc/quorate/id_ed25519");
+            manager.upload(hosts.knownHosts(), "/etc/quorate/known_hosts");
+            manager.succeed("chmod 600 /etc/quorate/id_ed25519");
+
+            play(playbook, "").expect(0);
+            String saved = Files.readString(kit);
+            assertNoKitOn(manager, saved);
+            controller.succeed("ansible-vault encrypt --vault-password-file vault-password kits/*");
+            assertChangesNothing(playbook, manager);
+
+            Files.delete(kit);
+            String longer = playbook.replace("14d", "30d");
+            assertThat(play(longer, "--check").expect(0).out()).contains("changed=1 ");
+            assertThat(storedSpec(manager)).doesNotContain("30d");
+            assertThat(play(longer, "").expect(0).out()).contains("changed=1 ");
+            assertThat(kit).doesNotExist();
+
+            assertThat(play(playbook, "").expect(2).out()).contains("the role never gives");
+            assertThat(storedSpec(manager))
+                    .contains("30d", saved.replaceFirst("(?s).*backup-recipient: (\\w+).*", "$1"));
+        }
+    }
+
+    private static String storedSpec(TestHost manager) {
+        return manager.succeed("cat /var/lib/quorate/clusters/prod/cluster.yaml");
+    }
+
+    private MinioServer startStore(TestHosts hosts) throws IOException, InterruptedException {
+        var s3 = new MinioServer(directory.resolve("minio"), hosts.bridgeAddress());
+        s3.admin().createBucket(request -> request.bucket("etcd-backups"));
+        return s3;
+    }
+
+    /// Writes the inventory and the secrets, and returns the page with this test's addresses.
+    private Guide prepare(TestHosts hosts, TestHost target, MinioServer s3) throws IOException {
+        target.installPackages("python3", "python3-apt");
+        String version = AdoptedRelease.QUORATE_VERSION;
+        PackageIT.uploadEtcd(target, version, "/usr/lib/quorate/etcd/" + version);
+        Files.writeString(directory.resolve("vault-password"), "for-the-kit\n");
+        Files.writeString(
+                directory.resolve("inventory"),
+                """
+                [etcd]
+                %s
+                [etcd:vars]
+                ansible_user=%s
+                ansible_ssh_private_key_file=%s
+                ansible_ssh_args=-F /dev/null -o UserKnownHostsFile=%s
+                ansible_pipelining=true
+                vault_access_key=%s
+                vault_secret_key=%s
+                """
+                        .formatted(
+                                target.address(),
+                                TestHosts.USER,
+                                hosts.identityFile(),
+                                hosts.knownHosts(),
+                                MinioServer.ROOT.accessKeyId(),
+                                SECRET));
+        return Guide.read("docs/start/ansible.md")
+                .with("quorate_VERSION_amd64.deb", Artifacts.debianPackage())
+                .with("# s3", "s3")
+                .with("https://minio.example.com:9000", s3.endpoint())
+                .with("192.0.2.1", hosts.bridgeAddress());
+    }
+
+    private CommandRun play(String playbook, String options) throws IOException {
+        Files.writeString(directory.resolve("quorate.yml"), playbook);
+        CommandRun run =
+                controller.run(
+                        Guide.read("docs/start/ansible.md").script("Adopt a cluster")
+                                + " -vvv --diff --vault-password-file vault-password "
+                                + options);
+        // Ansible transfers a file in Base64.
+        String encodedKit =
+                Base64.getEncoder()
+                        .encodeToString("# Quorate recovery".getBytes(StandardCharsets.UTF_8));
+        assertThat(run.out() + run.err()).doesNotContain(SECRET, "AGE-SECRET-KEY", encodedKit);
+        return run;
+    }
+
+    private void assertChangesNothing(String playbook, TestHost host) throws IOException {
+        String daemon = host.succeed(DAEMON);
+        String saved = Files.readString(kit);
+
+        assertThat(play(playbook, "").expect(0).out()).contains("changed=0 ");
+        assertThat(play(playbook, "--check").expect(0).out()).contains("changed=0 ");
+
+        assertThat(host.succeed(DAEMON)).isNotEmpty().isEqualTo(daemon);
+        assertThat(kit).hasContent(saved);
+    }
+
+    /// Searches for the escrow's identity, which only the kit has, and for secrets in the journal.
+    private static void assertNoKitOn(TestHost host, String kit) {
+        String identity = kit.replaceFirst("(?s).*escrow-recipient: \\w+\n(\\S+).*", "$1");
+        assertThat(identity).startsWith("AGE-SECRET-KEY");
+        String places = "/etc /home /root /run /tmp /var/tmp /var/lib/quorate*";
+        assertThat(host.run("grep -rlsF -D skip %s %s".formatted(identity, places)).out())
+                .isEmpty();
+        assertThat(host.succeed("journalctl --all -o export | tr -d '\\0' | iconv -c -t ascii"))
+                .contains("quorate_daemon")
+                .doesNotContain(SECRET, "AGE-SECRET-KEY");
+    }
+}
