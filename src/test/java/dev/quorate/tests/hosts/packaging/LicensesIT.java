@@ -84,7 +84,7 @@ class LicensesIT {
     }
 
     @Test
-    void tarballAndChartHaveTheirLicenses() {
+    void tarballChartAndRoleHaveTheirLicenses() {
         var shell = shell(checkout);
 
         shell.succeed(
@@ -94,6 +94,7 @@ class LicensesIT {
                 diff -r tarball/runtime/legal deb/usr/lib/quorate/runtime/legal
                 cmp LICENSE tarball/LICENSE
                 tar -xOf cli/target/*-chart.tgz quorate/LICENSE | cmp LICENSE
+                tar -xOf cli/target/*-ansible.tar.gz quorate/LICENSE | cmp LICENSE
                 """);
         assertRuntimeIsLicensed(checkout.resolve("tarball/runtime"));
     }
