@@ -46,8 +46,8 @@ install_program() {
 
 # Installs a Java runtime into the directory $1.
 install_runtime() {
-    # jcmd is included so that operators can take a thread dump.
-    "$java_home/bin/jlink" --output "$1/runtime" --no-header-files --no-man-pages \
+    # jcmd is included so that operators can take a thread dump. Debian's JDK has 600 MB of debug symbols.
+    "$java_home/bin/jlink" --output "$1/runtime" --no-header-files --no-man-pages --exclude-files='**.debuginfo' \
         --add-modules java.se,jdk.jcmd,jdk.management,jdk.net,jdk.unsupported
     # The launcher names its startup cache after the Java build, which jlink does not record.
     grep -E '^(IMPLEMENTOR_VERSION|JAVA_RUNTIME_VERSION)=' "$java_home/release" >>"$1/runtime/release"

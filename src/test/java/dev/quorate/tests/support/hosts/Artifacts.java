@@ -49,6 +49,24 @@ public final class Artifacts {
         }
     }
 
+    /// Returns the Debian package for arm64, which the given arm64 system builds with its JDK.
+    public static Path arm64Package(Debian13 system) throws IOException {
+        String name = "quorate_%s_arm64.deb".formatted(VERSION);
+        Build build =
+                output -> {
+                    for (var input :
+                            List.of("cli/bin", "cli/src/dist", "docs", "README.md", "LICENSE")) {
+                        system.copy(Script.ROOT.resolve(input));
+                    }
+                    system.copy(Path.of(JAR).resolveSibling("native"));
+                    Path jar = system.copy(Path.of(JAR));
+                    Path script = Script.ROOT.resolve("cli/src/dist/build").normalize();
+                    system.succeed("'%s' '%s' %s /root --fast".formatted(script, jar, VERSION));
+                    Files.move(system.file("root/" + name), output.resolve(name));
+                };
+        return buildOnce("deb-arm64", build).resolve(name);
+    }
+
     /// Returns a directory with the optional packages that have etcd's binaries.
     public static Path etcdPackages() throws IOException {
         return buildOnce(
