@@ -5,7 +5,7 @@ tests:
   - name: QuorateDaemonDown
     interval: 1m
     input_series:
-      - {series: 'quorate_daemon_leader{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_daemon_active{cluster="bad"}', values: 0+0x20}
     alert_rule_test:
       - {eval_time: 0m, alertname: QuorateDaemonDown, exp_alerts: []}
       - eval_time: 6m
@@ -286,13 +286,13 @@ tests:
   - name: QuorateCertificateExpiring
     interval: 1m
     input_series:
-      - {series: 'quorate_cert_expiry_timestamp_seconds{cluster="bad", owner="m1", usage="peer"}', values: 1123200x20}
-      - {series: 'quorate_cert_expiry_timestamp_seconds{cluster="good", owner="m1", usage="peer"}', values: 1296000x20}
+      - {series: 'quorate_cert_expiry_timestamp_seconds{cluster="bad", owner="m1", kind="peer"}', values: 1123200x20}
+      - {series: 'quorate_cert_expiry_timestamp_seconds{cluster="good", owner="m1", kind="peer"}', values: 1296000x20}
     alert_rule_test:
       - eval_time: 1m
         alertname: QuorateCertificateExpiring
         exp_alerts:
-          - exp_labels: {cluster: bad, owner: m1, usage: peer, severity: warning}
+          - exp_labels: {cluster: bad, owner: m1, kind: peer, severity: warning}
             exp_annotations:
               summary: "The peer certificate of m1 expires within 14 days."
               description: "Run: quorate certs status -c bad"
@@ -387,10 +387,10 @@ tests:
   - name: QuorateRtoMissed
     interval: 1m
     input_series:
-      - {series: 'quorate_drill_duration_seconds{cluster="bad", phase="fetch"}', values: 40x20}
-      - {series: 'quorate_drill_duration_seconds{cluster="good", phase="fetch"}', values: 20x20}
-      - {series: 'quorate_drill_duration_seconds{cluster="bad", phase="rebuild"}', values: 30x20}
-      - {series: 'quorate_drill_duration_seconds{cluster="good", phase="rebuild"}', values: 30x20}
+      - {series: 'quorate_drill_last_duration_seconds{cluster="bad", phase="fetch"}', values: 40x20}
+      - {series: 'quorate_drill_last_duration_seconds{cluster="good", phase="fetch"}', values: 20x20}
+      - {series: 'quorate_drill_last_duration_seconds{cluster="bad", phase="rebuild"}', values: 30x20}
+      - {series: 'quorate_drill_last_duration_seconds{cluster="good", phase="rebuild"}', values: 30x20}
       - {series: 'quorate_rto_objective_seconds{cluster="bad"}', values: 60x20}
       - {series: 'quorate_rto_objective_seconds{cluster="good"}', values: 60x20}
     alert_rule_test:
@@ -422,8 +422,8 @@ tests:
   - name: QuorateStoreUnreachable
     interval: 1m
     input_series:
-      - {series: 'quorate_repo_up{cluster="bad"}', values: 0+0x20}
-      - {series: 'quorate_repo_up{cluster="good"}', values: 0 0 1x20}
+      - {series: 'quorate_store_up{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_store_up{cluster="good"}', values: 0 0 1x20}
     alert_rule_test:
       - {eval_time: 0m, alertname: QuorateStoreUnreachable, exp_alerts: []}
       - eval_time: 5m
@@ -452,8 +452,8 @@ tests:
   - name: QuorateClockSkew
     interval: 1m
     input_series:
-      - {series: 'quorate_clock_skew_seconds{cluster="bad"}', values: -3x20}
-      - {series: 'quorate_clock_skew_seconds{cluster="good"}', values: 2x20}
+      - {series: 'quorate_store_clock_skew_seconds{cluster="bad"}', values: -3x20}
+      - {series: 'quorate_store_clock_skew_seconds{cluster="good"}', values: 2x20}
     alert_rule_test:
       - {eval_time: 0m, alertname: QuorateClockSkew, exp_alerts: []}
       - eval_time: 10m
@@ -466,8 +466,8 @@ tests:
   - name: QuorateHistoryDiverged
     interval: 1m
     input_series:
-      - {series: 'quorate_archive_lineage_mismatch_total{cluster="bad"}', values: 1x20}
-      - {series: 'quorate_archive_lineage_mismatch_total{cluster="good"}', values: 0+0x20}
+      - {series: 'quorate_archive_divergences_total{cluster="bad"}', values: 1x20}
+      - {series: 'quorate_archive_divergences_total{cluster="good"}', values: 0+0x20}
     alert_rule_test:
       - eval_time: 5m
         alertname: QuorateHistoryDiverged
@@ -480,8 +480,8 @@ tests:
   - name: QuorateArchiveBehind
     interval: 1m
     input_series:
-      - {series: 'quorate_archive_confirmed_timestamp_seconds{cluster="bad"}', values: 0+0x20}
-      - {series: 'quorate_archive_confirmed_timestamp_seconds{cluster="good"}', values: 0+60x20}
+      - {series: 'quorate_archive_uploaded_timestamp_seconds{cluster="bad"}', values: 0+0x20}
+      - {series: 'quorate_archive_uploaded_timestamp_seconds{cluster="good"}', values: 0+60x20}
     alert_rule_test:
       - {eval_time: 0m, alertname: QuorateArchiveBehind, exp_alerts: []}
       - eval_time: 7m
@@ -511,7 +511,7 @@ tests:
     input_series:
       - {series: 'quorate_rpo_objective_seconds{cluster="bad"}', values: 30x20}
       - {series: 'quorate_rpo_objective_seconds{cluster="good"}', values: 30x20}
-      - {series: 'quorate_archive_confirmed_timestamp_seconds{cluster="good"}', values: 0+60x20}
+      - {series: 'quorate_archive_uploaded_timestamp_seconds{cluster="good"}', values: 0+60x20}
     alert_rule_test:
       - {eval_time: 0m, alertname: QuorateNotProtected, exp_alerts: []}
       - eval_time: 10m

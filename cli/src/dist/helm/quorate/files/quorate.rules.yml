@@ -4,7 +4,7 @@ groups:
   - name: quorate
     rules:
       - alert: QuorateDaemonDown
-        expr: absent(quorate_daemon_leader == 1)
+        expr: absent(quorate_daemon_active == 1)
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -150,7 +150,7 @@ groups:
         expr: quorate_cert_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.usage }} certificate of {{ $labels.owner }} expires within 14 days."
+          summary: "The {{ $labels.kind }} certificate of {{ $labels.owner }} expires within 14 days."
           description: "Run: quorate certs status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#certificateexpiring"
       - alert: QuorateBackupStale
@@ -199,7 +199,7 @@ groups:
           description: "Run: quorate dr status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#drillfailed"
       - alert: QuorateRtoMissed
-        expr: sum by (cluster) (quorate_drill_duration_seconds) > on (cluster) quorate_rto_objective_seconds
+        expr: sum by (cluster) (quorate_drill_last_duration_seconds) > on (cluster) quorate_rto_objective_seconds
         labels: {severity: warning}
         annotations:
           summary: "The last restore drill of {{ $labels.cluster }} took longer than the RTO objective."
@@ -214,7 +214,7 @@ groups:
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#rpomissed"
       - alert: QuorateStoreUnreachable
-        expr: quorate_repo_up == 0
+        expr: quorate_store_up == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -230,7 +230,7 @@ groups:
           description: "Run: quorate cluster status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#secondaryfailing"
       - alert: QuorateClockSkew
-        expr: abs(quorate_clock_skew_seconds) > 2
+        expr: abs(quorate_store_clock_skew_seconds) > 2
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -238,15 +238,15 @@ groups:
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#clockskew"
       - alert: QuorateHistoryDiverged
         expr: >
-          increase(quorate_archive_lineage_mismatch_total[1h]) > 0
-          or (quorate_archive_lineage_mismatch_total > 0 unless quorate_archive_lineage_mismatch_total offset 1h)
+          increase(quorate_archive_divergences_total[1h]) > 0
+          or (quorate_archive_divergences_total > 0 unless quorate_archive_divergences_total offset 1h)
         labels: {severity: critical}
         annotations:
           summary: "The history of {{ $labels.cluster }} diverged from its archive. The earlier history is retained."
           description: "Run: quorate backup status -c {{ $labels.cluster }}"
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#newlineage"
       - alert: QuorateArchiveBehind
-        expr: time() - quorate_archive_confirmed_timestamp_seconds > 300
+        expr: time() - quorate_archive_uploaded_timestamp_seconds > 300
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -264,7 +264,7 @@ groups:
           runbook_url: "file:///usr/share/doc/quorate/docs/reference/conditions.md#archive-gap"
       - alert: QuorateNotProtected
         expr: >
-          (quorate_rpo_objective_seconds unless on (cluster) quorate_archive_confirmed_timestamp_seconds)
+          (quorate_rpo_objective_seconds unless on (cluster) quorate_archive_uploaded_timestamp_seconds)
           or (quorate_backup_schedule_interval_seconds{kind="snapshot"}
           unless on (cluster) quorate_backup_last_success_timestamp_seconds)
         for: 10m

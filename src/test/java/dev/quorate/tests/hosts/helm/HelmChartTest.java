@@ -294,7 +294,7 @@ class HelmChartTest {
 
         assertThat(expressions)
                 .contains(
-                        "absent(quorate_daemon_leader{namespace=\"backup\","
+                        "absent(quorate_daemon_active{namespace=\"backup\","
                                 + " service=\"prod-quorate\"} == 1)")
                 .noneMatch(
                         Pattern.compile("quorate_\\w++(?!\\{namespace=\"backup\")").asPredicate());

@@ -82,7 +82,7 @@ class ExternalCertificatesIT {
                     prod::metrics,
                     text ->
                             text.matches("(?s).*reason=\"CertificateExpiring\"\\S* 1.*")
-                                    && text.contains("owner=\"m1\",usage=\"peer\""));
+                                    && text.contains("kind=\"peer\",owner=\"m1\""));
             etcd.renewCertificates();
             assertThat(prod.conditions()).doesNotContain("CertificateExpiring");
         }

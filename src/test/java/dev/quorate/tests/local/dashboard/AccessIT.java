@@ -93,7 +93,7 @@ class AccessIT {
             var plain = start("--listen", address);
             quorate.run("ui").expectRefusal(1, "no TLS certificate");
             assertThat(client.succeed(plainApi)).contains("require TLS", "--tls-cert");
-            assertThat(client.succeed(metrics)).contains("quorate_daemon_leader");
+            assertThat(client.succeed(metrics)).contains("quorate_daemon_active");
             plain.kill();
 
             start(
@@ -105,7 +105,7 @@ class AccessIT {
                     pair.keyFile().toString());
             var link = quorate.succeed("ui").out().strip();
             assertThat(client.succeed(plainApi)).contains("require TLS", "https://");
-            assertThat(client.succeed(metrics)).contains("quorate_daemon_leader");
+            assertThat(client.succeed(metrics)).contains("quorate_daemon_active");
             assertThat(link).startsWith("https://" + address + "/");
             assertThat(
                             client.succeed(

@@ -76,8 +76,8 @@ class SlowEtcdIT {
         assertThat(status())
                 .contains("prod-2: disk sync p99 is")
                 .doesNotContain("prod-1: disk", "prod-3: disk");
-        awaitMetric("quorate_member_disk_sync_p99_seconds");
-        awaitMetric("quorate_member_disk_commit_p99_seconds");
+        awaitMetric("quorate_member_wal_fsync_p99_seconds");
+        awaitMetric("quorate_member_backend_commit_p99_seconds");
     }
 
     /// etcd samples a round trip every 30 seconds, so the eight samples for a condition would take

@@ -48,17 +48,17 @@ class MetricsIT {
         assertThat(get("/healthz").statusCode()).isEqualTo(200);
         assertThat(scrape())
                 .contains(
-                        "quorate_daemon_leader 1.0",
+                        "quorate_daemon_active 1.0",
                         "quorate_cluster_has_quorum{cluster=\"counted\"} 1.0",
                         "quorate_cluster_failure_tolerance{cluster=\"counted\"} 1.0",
-                        "quorate_cert_expiry_timestamp_seconds{cluster=\"counted\",owner=\"peer-ca\",usage=\"ca\"}",
+                        "quorate_cert_expiry_timestamp_seconds{cluster=\"counted\",kind=\"ca\",owner=\"peer-ca\"}",
                         "quorate_backup_last_revision{cluster=\"counted\"}");
 
         here.succeed("cluster", "pause", "counted", "--reason", "inspection", "--yes");
         awaitMetric("quorate_auto_repair_blocked{cluster=\"counted\",reason=\"PAUSED\"} 1.0");
         watched.cluster().process("local-1").kill();
         awaitMetric(
-                "quorate_cluster_members{cluster=\"counted\",role=\"voter\",state=\"crashed\"}"
+                "quorate_cluster_members{cluster=\"counted\",role=\"voter\",state=\"down\"}"
                         + " 1.0");
         // If the member was the leader, quorum returns only after an election.
         awaitMetric("quorate_cluster_has_quorum{cluster=\"counted\"} 1.0");
@@ -70,7 +70,7 @@ class MetricsIT {
         awaitMetric(
                 "quorate_operations_total{cluster=\"counted\",kind=\"repair\",result=\"done\"}"
                         + " 1.0");
-        assertThat(scrape()).doesNotContain("quorate_auto_repair_blocked", "state=\"crashed\"");
+        assertThat(scrape()).doesNotContain("quorate_auto_repair_blocked", "state=\"down\"");
 
         var lines = daemon.errors().lines().toList();
         assertThat(lines)
@@ -104,7 +104,7 @@ class MetricsIT {
                 .isTrue();
         first.kill();
         await("the standby takes over", () -> get("/readyz").statusCode() == 200);
-        assertThat(scrape()).contains("quorate_daemon_leader 1.0");
+        assertThat(scrape()).contains("quorate_daemon_active 1.0");
     }
 
     @Test

@@ -35,15 +35,15 @@ class ScheduledBackupsIT {
                     "quorate_auto_repair_blocked",
                     "quorate_notifications_queued",
                     "quorate_secondary_lag_seconds",
-                    "quorate_clock_skew_seconds",
+                    "quorate_store_clock_skew_seconds",
                     "quorate_member_peer_round_trip_seconds",
-                    "quorate_cluster_quota_reached_timestamp_seconds");
+                    "quorate_cluster_db_quota_reached_timestamp_seconds");
 
     /// These metrics appear once the daemon has measured a whole minute. `SlowEtcdIT` checks them.
     private static final Set<String> MEASURED =
             Set.of(
-                    "quorate_member_disk_sync_p99_seconds",
-                    "quorate_member_disk_commit_p99_seconds",
+                    "quorate_member_wal_fsync_p99_seconds",
+                    "quorate_member_backend_commit_p99_seconds",
                     "quorate_member_recent_elections",
                     "quorate_member_recent_failed_proposals");
 

@@ -23,11 +23,11 @@ record BackupMetrics(ClusterSample sample, Series series) {
         stored.drill().ifPresent(this::drill);
         stored.schedules().forEach(this::schedule);
         series.gauge(
-                "quorate_repo_up",
+                "quorate_store_up",
                 "1 if the backup store is reachable; probed every 15 seconds",
                 stored.store().map(StoreProbeResult::reachable));
         series.gauge(
-                "quorate_clock_skew_seconds",
+                "quorate_store_clock_skew_seconds",
                 "Offset of the local clock from the S3 server's clock, positive if ahead; 0 within"
                         + " one second",
                 stored.store().flatMap(StoreProbeResult::clockAhead));
@@ -70,7 +70,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
 
     private void repository(RepositorySummary summary) {
         series.gauge(
-                "quorate_repo_bytes",
+                "quorate_store_size_bytes",
                 "Size of the cluster's snapshots and archive in the backup store",
                 summary.storedBytes());
         series.gauge(
@@ -90,7 +90,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
                             + " repository scan",
                     level.takenAt());
             own.gauge(
-                    "quorate_verify_last_success_timestamp_seconds",
+                    "quorate_verification_last_success_timestamp_seconds",
                     "Time at which a snapshot was last verified to at least this level",
                     level.verifiedAt());
         }
@@ -141,7 +141,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
                     status.totalProblems());
         } else if (schedule.kind() == JobType.VERIFICATION) {
             series.counter(
-                    "quorate_verify_failures_total",
+                    "quorate_verification_failures_total",
                     "Scheduled verifications that failed or found corruption",
                     status.totalProblems());
         }
@@ -149,7 +149,9 @@ record BackupMetrics(ClusterSample sample, Series series) {
 
     private void drill(LatestDrill drill) {
         series.gauge(
-                "quorate_drill_last_timestamp_seconds", "Start time of the last drill", drill.at());
+                "quorate_drill_last_attempt_timestamp_seconds",
+                "Start time of the last drill",
+                drill.at());
         series.gauge(
                 "quorate_drill_last_passed",
                 "1 if the last drill passed, 0 if it failed",
@@ -161,7 +163,7 @@ record BackupMetrics(ClusterSample sample, Series series) {
         for (var phase : drill.phases().entrySet()) {
             series.with("phase", phase.getKey())
                     .gauge(
-                            "quorate_drill_duration_seconds",
+                            "quorate_drill_last_duration_seconds",
                             "Duration of each phase of the last drill (`fetch`, `rebuild`,"
                                     + " `install`, `start`, `verify`)",
                             Duration.ofMillis(phase.getValue()));

@@ -17,6 +17,7 @@ import dev.quorate.manager.state.ReconcileStatus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /// Defines the metrics for health, members and the daemon's decisions.
 record ClusterMetrics(ClusterSample sample, Series series) {
@@ -29,7 +30,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                 .map(PerformanceReport::performance)
                 .ifPresent(this::performance);
         series.counter(
-                "quorate_reconcile_errors_total",
+                "quorate_reconcile_failures_total",
                 "Reconcile passes that failed",
                 sample.reconcileErrors());
         for (var kind : sample.decisions().entrySet()) {
@@ -84,8 +85,8 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                 view.leader().isPresent());
         series.gauge(
                 "quorate_cluster_revision",
-                "Highest revision reported by any member; 0 if none responds",
-                view.revision());
+                "Highest revision reported by any member; omitted if none responds",
+                Optional.of(view.revision()).filter(revision -> revision > 0));
         series.gauge(
                 "quorate_cluster_probe_timestamp_seconds",
                 "Time of the last completed probe",
@@ -145,7 +146,7 @@ record ClusterMetrics(ClusterSample sample, Series series) {
 
     private void performance(Performance performance) {
         series.gauge(
-                "quorate_cluster_quota_reached_timestamp_seconds",
+                "quorate_cluster_db_quota_reached_timestamp_seconds",
                 "Predicted time at which the database reaches its quota; omitted without steady"
                         + " growth",
                 performance.growth().map(Performance.Growth::quotaReachedAt));
@@ -153,11 +154,11 @@ record ClusterMetrics(ClusterSample sample, Series series) {
             Series own = series.with("member", member.name());
             MemberFigures figures = member.figures();
             own.gauge(
-                    "quorate_member_disk_sync_p99_seconds",
+                    "quorate_member_wal_fsync_p99_seconds",
                     "Median over five minutes of each minute's 99th percentile of WAL fsync",
                     figures.syncSeconds());
             own.gauge(
-                    "quorate_member_disk_commit_p99_seconds",
+                    "quorate_member_backend_commit_p99_seconds",
                     "Median over five minutes of each minute's 99th percentile of backend commit",
                     figures.commitSeconds());
             own.gauge(
@@ -180,10 +181,11 @@ record ClusterMetrics(ClusterSample sample, Series series) {
         var counts = new HashMap<Group, Integer>();
         for (var member : view.members()) {
             var role = member.member().learner() ? "learner" : "voter";
-            counts.merge(
-                    new Group(role, member.state().name().toLowerCase(Locale.ROOT)),
-                    1,
-                    Integer::sum);
+            String state =
+                    member.state() == MemberView.State.CRASHED
+                            ? "down"
+                            : member.state().name().toLowerCase(Locale.ROOT);
+            counts.merge(new Group(role, state), 1, Integer::sum);
         }
         for (var group : counts.entrySet()) {
             series.with("role", group.getKey().role())
@@ -191,8 +193,8 @@ record ClusterMetrics(ClusterSample sample, Series series) {
                     .gauge(
                             "quorate_cluster_members",
                             "Number of members by role (`voter`, `learner`) and state (`healthy`,"
-                                + " `learning`, `unresponsive`, `unstarted`, `crashed`, `corrupt`,"
-                                + " `lost`, `unknown`); zero counts are omitted",
+                                    + " `learning`, `unresponsive`, `unstarted`, `down`, `corrupt`,"
+                                    + " `lost`, `unknown`); zero counts are omitted",
                             group.getValue());
         }
     }

@@ -173,7 +173,7 @@ public final class Metrics implements LiveStatus.Probes {
                         "quorate_build_info",
                         "Always 1; the labels carry the Quorate and Java versions");
         series.gauge(
-                "quorate_daemon_leader",
+                "quorate_daemon_active",
                 "1 if this daemon is active, 0 if it is on standby",
                 active);
         series.gauge(

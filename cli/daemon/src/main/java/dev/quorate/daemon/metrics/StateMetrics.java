@@ -18,10 +18,10 @@ record StateMetrics(ClusterSample sample, Series series) {
         operations();
         for (var certificate : sample.certificates()) {
             series.with("owner", certificate.owner())
-                    .with("usage", certificate.kind().name().toLowerCase(Locale.ROOT))
+                    .with("kind", certificate.kind().name().toLowerCase(Locale.ROOT))
                     .gauge(
                             "quorate_cert_expiry_timestamp_seconds",
-                            "Expiry time of a certificate; `usage` is `ca`, `peer`, `server` or"
+                            "Expiry time of a certificate; `kind` is `ca`, `peer`, `server` or"
                                     + " `client`; refreshed every 5 minutes",
                             certificate.notAfter());
         }
@@ -41,7 +41,7 @@ record StateMetrics(ClusterSample sample, Series series) {
                         sample.backup().map(LatestBackup::compactRevision).stream(),
                         sample.archive().flatMap(ArchiverStatus::compactRevision).stream());
         series.gauge(
-                "quorate_compact_revision",
+                "quorate_cluster_compact_revision",
                 "Compaction revision last seen by a snapshot or the archiver; 0 if never compacted",
                 compacted.reduce(Math::max).map(revision -> Math.max(0, revision)));
     }
@@ -79,11 +79,11 @@ record StateMetrics(ClusterSample sample, Series series) {
                 "Revision of the last successful snapshot",
                 latest.revision());
         series.gauge(
-                "quorate_backup_size_bytes",
+                "quorate_backup_last_size_bytes",
                 "Size of the last successful snapshot in the backup store",
                 latest.storedBytes());
         series.gauge(
-                "quorate_backup_duration_seconds",
+                "quorate_backup_last_duration_seconds",
                 "Time taken to create, upload and read back the last successful snapshot",
                 Duration.ofMillis(latest.tookMillis()));
     }
@@ -103,11 +103,11 @@ record StateMetrics(ClusterSample sample, Series series) {
                 "Last complete revision received from the cluster",
                 status.receivedRevision());
         series.gauge(
-                "quorate_archive_confirmed_revision",
+                "quorate_archive_uploaded_revision",
                 "Last revision uploaded and read back",
                 status.archivedRevision());
         series.gauge(
-                "quorate_archive_confirmed_timestamp_seconds",
+                "quorate_archive_uploaded_timestamp_seconds",
                 "Time before which all acknowledged writes are in the backup store; advances on an"
                         + " idle cluster too",
                 status.currentAsOf());
@@ -124,7 +124,7 @@ record StateMetrics(ClusterSample sample, Series series) {
                 "1 if an error, such as an unreachable backup store, blocks the archiver",
                 status.problem().isPresent());
         series.counter(
-                "quorate_archive_events_total",
+                "quorate_archive_received_events_total",
                 "Events received from the cluster",
                 status.receivedEvents());
         series.counter(
@@ -132,11 +132,11 @@ record StateMetrics(ClusterSample sample, Series series) {
                 "Connections opened to members",
                 status.connections());
         series.counter(
-                "quorate_archive_segments_total",
+                "quorate_archive_uploaded_segments_total",
                 "Segments uploaded and read back",
                 status.uploads().segments());
         series.counter(
-                "quorate_archive_bytes_total",
+                "quorate_archive_uploaded_bytes_total",
                 "Bytes uploaded and read back",
                 status.uploads().bytes());
         series.counter(
@@ -144,7 +144,7 @@ record StateMetrics(ClusterSample sample, Series series) {
                 "Failed segment uploads; each is retried",
                 status.uploads().failures());
         series.counter(
-                "quorate_archive_lineage_mismatch_total",
+                "quorate_archive_divergences_total",
                 "Times that the cluster's history diverged from the archive, as after a rollback;"
                         + " each starts a new lineage",
                 status.forks());

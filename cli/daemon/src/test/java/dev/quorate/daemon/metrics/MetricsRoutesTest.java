@@ -126,7 +126,7 @@ class MetricsRoutesTest {
                         "quorate_cluster_up{cluster=\"dev\"} 1.0\n",
                         "quorate_cluster_has_quorum{cluster=\"dev\"} 0.0\n",
                         "quorate_cluster_failure_tolerance{cluster=\"dev\"} -1.0\n",
-                        "quorate_cluster_members{cluster=\"dev\",role=\"voter\",state=\"crashed\"}"
+                        "quorate_cluster_members{cluster=\"dev\",role=\"voter\",state=\"down\"}"
                                 + " 2.0\n",
                         "quorate_member_healthy{cluster=\"dev\",member=\"dev-2\"} 0.0\n",
                         "quorate_auto_repair_blocked{cluster=\"dev\",reason=\"QUORUM_LOST\"} 1.0\n",
@@ -198,18 +198,19 @@ class MetricsRoutesTest {
 
         assertThat(scrape())
                 .contains(
-                        "quorate_repo_up{cluster=\"dev\"} 0.0\n",
-                        "quorate_clock_skew_seconds{cluster=\"dev\"} -2.5\n",
-                        "quorate_repo_bytes{cluster=\"dev\"} 65536.0\n",
-                        "quorate_compact_revision{cluster=\"dev\"} 17.0\n",
+                        "quorate_store_up{cluster=\"dev\"} 0.0\n",
+                        "quorate_store_clock_skew_seconds{cluster=\"dev\"} -2.5\n",
+                        "quorate_store_size_bytes{cluster=\"dev\"} 65536.0\n",
+                        "quorate_cluster_compact_revision{cluster=\"dev\"} 17.0\n",
                         "quorate_archive_gaps{cluster=\"dev\"} 1.0\n",
                         "quorate_archive_gap_revisions{cluster=\"dev\"} 5.0\n",
                         "quorate_archive_upload_failures_total{cluster=\"dev\"} 2.0\n",
-                        "quorate_archive_lineage_mismatch_total{cluster=\"dev\"} 1.0\n",
+                        "quorate_archive_divergences_total{cluster=\"dev\"} 1.0\n",
                         "quorate_backup_failures_total{cluster=\"dev\"} 3.0\n",
-                        "quorate_verify_failures_total{cluster=\"dev\"} 0.0\n",
+                        "quorate_verification_failures_total{cluster=\"dev\"} 0.0\n",
                         "quorate_rto_estimate_seconds{cluster=\"dev\"} 4.2\n",
-                        "quorate_drill_duration_seconds{cluster=\"dev\",phase=\"start\"} 3.0\n",
+                        "quorate_drill_last_duration_seconds{cluster=\"dev\",phase=\"start\"}"
+                                + " 3.0\n",
                         "quorate_drill_last_passed{cluster=\"dev\"} 0.0\n",
                         "quorate_drill_last_success_timestamp_seconds{cluster=\"dev\"} "
                                 + seconds("2026-02-22T02:00:00Z"),
@@ -288,11 +289,11 @@ class MetricsRoutesTest {
         var known = ClusterFixture.in(root, "dev");
         metrics.register(known.state())
                 .storeProbed(new StoreProbeResult(Optional.empty(), Optional.empty()));
-        assertThat(scrape()).contains("quorate_repo_up{cluster=\"dev\"} 1.0\n");
+        assertThat(scrape()).contains("quorate_store_up{cluster=\"dev\"} 1.0\n");
 
         now = now.plus(Duration.ofMinutes(4));
 
-        assertThat(scrape()).contains("quorate_repo_up{cluster=\"dev\"} 0.0\n");
+        assertThat(scrape()).contains("quorate_store_up{cluster=\"dev\"} 0.0\n");
     }
 
     @Test
@@ -315,7 +316,7 @@ class MetricsRoutesTest {
                         "quorate_backup_last_success_timestamp_seconds{cluster=\"dev\"} "
                                 + seconds("2026-03-01T11:00:00Z"),
                         "quorate_backup_last_revision{cluster=\"dev\"} 41.0\n",
-                        "quorate_backup_duration_seconds{cluster=\"dev\"} 1.5\n",
+                        "quorate_backup_last_duration_seconds{cluster=\"dev\"} 1.5\n",
                         "quorate_backup_last_attempt_timestamp_seconds{cluster=\"dev\"} "
                                 + seconds("2026-03-01T11:55:00Z"));
     }
@@ -330,7 +331,7 @@ class MetricsRoutesTest {
         metrics.register(ClusterFixture.in(root, "dev").state());
 
         assertThat(scrape())
-                .contains("quorate_reconcile_errors_total{cluster=\"dev\"} 0.0")
+                .contains("quorate_reconcile_failures_total{cluster=\"dev\"} 0.0")
                 .doesNotContain("quorate_cluster_up", "quorate_backup", "quorate_archive");
 
         metrics.unregister("dev");
