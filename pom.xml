@@ -5,7 +5,7 @@
 
     <groupId>dev.quorate</groupId>
     <artifactId>quorate</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.1.0</version>
     <packaging>pom</packaging>
 
     <name>Quorate</name>
@@ -37,20 +37,21 @@
         <maven.compiler.release>25</maven.compiler.release>
 
         <assertj.version>3.27.7</assertj.version>
-        <archunit.version>1.5.0</archunit.version>
-        <awaitility.version>4.3.0</awaitility.version>
+        <archunit.version>1.5.1</archunit.version>
+        <awaitility.version>4.4.1</awaitility.version>
         <jazzer.version>0.30.0</jazzer.version>
-        <awssdk.version>2.57.8</awssdk.version>
+        <awssdk.version>2.61.7</awssdk.version>
         <bouncycastle.version>1.87</bouncycastle.version>
         <commons-compress.version>1.28.0</commons-compress.version>
         <errorprone.version>2.50.0</errorprone.version>
+        <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
         <fabric8.version>8.0.0</fabric8.version>
         <google-java-format.version>2.0.0</google-java-format.version>
-        <grpc.version>1.85.1</grpc.version>
-        <grpc-generator.version>1.82.0</grpc-generator.version>
-        <guava.version>33.6.0-jre</guava.version>
-        <jackson.version>3.2.4</jackson.version>
-        <playwright.version>1.62.0</playwright.version>
+        <grpc.version>1.86.0</grpc.version>
+        <grpc-generator.version>1.86.0</grpc-generator.version>
+        <guava.version>33.8.0-jre</guava.version>
+        <jackson.version>3.3.1</jackson.version>
+        <playwright.version>1.64.0</playwright.version>
         <json-schema-validator.version>3.0.9</json-schema-validator.version>
         <jetcd.version>0.8.7</jetcd.version>
         <jetcd-launcher.version>0.8.6</jetcd-launcher.version>
@@ -58,23 +59,23 @@
         <vertx.version>5.1.2</vertx.version>
         <jte.version>3.2.5</jte.version>
         <htmx.version>2.0.10</htmx.version>
-        <jspecify.version>1.0.0</jspecify.version>
-        <logback.version>1.6.6</logback.version>
+        <jspecify.version>1.0.1</jspecify.version>
+        <logback.version>1.6.10</logback.version>
         <prometheus.version>1.10.0</prometheus.version>
         <junit.version>6.1.3</junit.version>
-        <netty.version>4.2.20.Final</netty.version>
+        <netty.version>4.2.22.Final</netty.version>
         <nullaway.version>0.13.8</nullaway.version>
         <picocli.version>4.7.7</picocli.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <protobuf.version>4.36.2</protobuf.version>
+        <protobuf.version>4.37.1</protobuf.version>
         <protoc.version>3.25.8</protoc.version>
         <quartz.version>2.5.2</quartz.version>
         <s3proxy.version>4.1.0</s3proxy.version>
-        <snakeyaml-engine.version>3.1.1</snakeyaml-engine.version>
+        <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
         <slf4j.version>2.0.20</slf4j.version>
         <testcontainers.version>2.0.5</testcontainers.version>
         <jagged.version>1.0.0</jagged.version>
-        <zstd.version>1.5.7-28</zstd.version>
+        <zstd.version>1.6.0-3</zstd.version>
 
         <!-- Test settings, which modules may override or extend. -->
         <tests.forks>1</tests.forks>
@@ -145,6 +146,12 @@
                 <groupId>com.google.guava</groupId>
                 <artifactId>guava</artifactId>
                 <version>${guava.version}</version>
+            </dependency>
+            <dependency>
+                <!-- gRPC, Guava and Gson each depend on another version. -->
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_annotations</artifactId>
+                <version>${errorprone-annotations.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.apache.commons</groupId>
