@@ -57,8 +57,8 @@ controlPlane:
   certificatesDir: /etc/kubernetes/pki/etcd
 
 rbac:
-  # Allows "member replace", "dr recover-quorum" and "restore run --in-place" in the pod. These rights amount to control of
-  # the StatefulSet's namespace. With this and no cluster.spec.backup, the pod only repairs, and takes no backups.
+  # Experimental. Allows "member replace", "dr recover-quorum" and "restore run --in-place" in the pod. These rights amount to
+  # control of the StatefulSet's namespace. With this and no cluster.spec.backup, the pod only repairs, and takes no backups.
   restoreStatefulSet: false
   # Allows "kube restore" in the pod. These rights amount to control of the Kubernetes cluster.
   restoreObjects: false

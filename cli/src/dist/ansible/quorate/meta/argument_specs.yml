@@ -4,6 +4,7 @@ argument_specs:
     short_description: Install Quorate, protect an etcd cluster, and run the daemon
     description:
       - Run the role as root on one host for each cluster. Set either O(quorate_adopt) or O(quorate_spec).
+      - The role is experimental. Its variables may change in a minor release.
     options:
       quorate_cluster:
         description: The name of the cluster.

@@ -34,6 +34,7 @@ record HelpPage(CommandSpec command) {
                 .map(HelpPage::unescape)
                 .filter(text -> !text.isBlank())
                 .forEach(paragraphs::add);
+        paragraphs.addAll(ExperimentalFeature.notes(command));
         if (command.subcommands().isEmpty() && !StableCommands.includes(command)) {
             paragraphs.add(ADVANCED_NOTE);
         }
@@ -199,6 +200,10 @@ record HelpPage(CommandSpec command) {
         String description = String.join(" ", argument.description());
         if (argument.equals(command.findOption("--override"))) {
             description += " " + OverrideOptions.help(command);
+        }
+        if (argument instanceof OptionSpec option
+                && ExperimentalFeature.includes(command, option)) {
+            description = "Experimental. " + description;
         }
         return new Row(label, description);
     }
