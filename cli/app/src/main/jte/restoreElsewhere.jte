@@ -13,6 +13,6 @@ quorate host trust -f SPEC
 @endif
 quorate restore run -c ${name} --latest --as ${successor}${book.successorHosts()}${book.newMachineOptions()}
 quorate cluster endpoints -c ${successor}
-quorate certs issue app --out app-certs -c ${successor}
+quorate certs issue app --to-dir app-certs -c ${successor}
 quorate daemon install
 ```

@@ -33,7 +33,7 @@ a public key only inside a certificate, and a digest only as hex, of which three
 {{- $der := regexReplaceAll "-----[A-Z ]+-----|\\s" $certificate "" | b64dec }}
 {{- $header := b64dec "MCowBQYDK2VwAyEA" }}
 {{- if not (contains $header $der) }}
-  {{- fail "signingKey.existingSecret: \"key.pem\" is not an Ed25519 key; create one with: quorate certs signing-key --out key.pem" }}
+  {{- fail "signingKey.existingSecret: \"key.pem\" is not an Ed25519 key; create one with: quorate certs signing-key --to-file key.pem" }}
 {{- end }}
 {{- $hex := print ((splitn $header 2 $der)._1 | trunc 32 | printf "%s%s" $header | sha256sum) "00" }}
 {{- $alphabet := splitList "" "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/" }}

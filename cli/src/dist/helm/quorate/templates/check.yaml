@@ -38,6 +38,6 @@ spec:
             - |
               cd /tmp && printf %s "$SPEC" >cluster.yaml
               export QUORATE_HOME=/tmp/state QUORATE_CACHE=/tmp/cache
-              { quorate certs signing-key --out key.pem >/dev/null && quorate cluster adopt -f cluster.yaml --signing-key key.pem --dry-run; } >log 2>&1 && exit
+              { quorate certs signing-key --to-file key.pem >/dev/null && quorate cluster adopt -f cluster.yaml --signing-key key.pem --dry-run; } >log 2>&1 && exit
               sed -n 's/^.*cluster\.yaml:[0-9:]* /invalid value: cluster./p' log | grep . || cat log
               exit 2

@@ -390,8 +390,8 @@ public final class ClusterPki {
                                     SerialNumbers.of(given.certificate())),
                     "The existing CA was kept.",
                     Remedy.check(
-                                    "omit --ca, choose another cluster name, or discard the partly"
-                                            + " created cluster:")
+                                    "omit --ca-dir, choose another cluster name, or discard the"
+                                            + " partly created cluster:")
                             .then(Subcommand.CLUSTER_DESTROY.on(cluster)));
         }
     }

@@ -64,7 +64,7 @@ public final class SigningKey {
                 Remedy.check(
                                 "pass the key that signed the existing backups, or create one for a"
                                         + " new cluster:")
-                        .then(Subcommand.CERTS_SIGNING_KEY.with("--out", "FILE"));
+                        .then(Subcommand.CERTS_SIGNING_KEY.with("--to-file", "FILE"));
         try {
             return of(PemFile.blocks(file, FILE_BYTES_MAX), file, remedy);
         } catch (OperatorException unusable) {

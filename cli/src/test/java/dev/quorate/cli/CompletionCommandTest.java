@@ -38,7 +38,7 @@ class CompletionCommandTest {
     @CsvSource({
         "'quorate clus', 'cluster'",
         "'quorate cluster stat', 'cluster status'",
-        "'quorate cluster status --dead', 'cluster status --deadline'"
+        "'quorate cluster status --probe', 'cluster status --probe-timeout'"
     })
     void completesInZsh(String typed, String completed) throws IOException, InterruptedException {
         requireInstalled("zsh");
@@ -75,7 +75,7 @@ class CompletionCommandTest {
         "'quorate clus', cluster",
         "'quorate cluster stat', status",
         "'quorate member quarantine p', purge",
-        "'quorate cluster status --dead', --deadline",
+        "'quorate cluster status --probe', --probe-timeout",
         "'quorate cluster status -o js', json",
         "'quorate completion z', zsh"
     })

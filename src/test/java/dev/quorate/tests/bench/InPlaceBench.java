@@ -108,7 +108,7 @@ final class InPlaceBench {
         try (var writer = RecordingWriter.to(cluster)) {
             var began = System.nanoTime();
             String command =
-                    "restore run -c prod --to-snapshot %s --in-place --confirm prod --identity %s"
+                    "restore run -c prod --to-backup %s --in-place --confirm prod --identity %s"
                             .formatted(backup, identity);
             CommandRun run =
                     cluster.quorate()

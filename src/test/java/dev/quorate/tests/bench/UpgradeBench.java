@@ -59,7 +59,8 @@ final class UpgradeBench {
                             cluster.tls(),
                             "certs rotate-ca start -c upgrade --yes"));
             var out = quorate.stateRoot().resolve("client");
-            quorate.succeed("certs", "issue", "client", "-c", "upgrade", "--out", out.toString());
+            quorate.succeed(
+                    "certs", "issue", "client", "-c", "upgrade", "--to-dir", out.toString());
             var client =
                     ClientCredentials.mutualTls(
                             out.resolve("ca.pem"), out.resolve("cert.pem"), out.resolve("key.pem"));

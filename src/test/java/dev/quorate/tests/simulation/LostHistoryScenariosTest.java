@@ -98,7 +98,7 @@ class LostHistoryScenariosTest {
                     assertThat(before).allMatch(Files::exists);
                     assertThat(base(story, "--latest")).isEqualTo(real);
                     assertThat(base(story, "--to-revision " + end)).isEqualTo(real);
-                    assertThat(text(story.run("restore plan --to-snapshot " + fresh)))
+                    assertThat(text(story.run("restore plan --to-backup " + fresh)))
                             .contains("is suspect: the cluster lost its data");
                     assertThat(status(story)).contains("lost its data", "Next: " + RESTORE);
 

@@ -182,7 +182,8 @@ final class SettingsDay {
                 wanted.withEscrowReaders(plus(escrowReaders, newIdentity()))
                         .withReaders(encrypted ? plus(readers, newIdentity()) : readers));
         if (origin == Origin.POD) {
-            first.run(List.of("certs", "signing-key", "--out", signingKey.toString())).expect(0);
+            first.run(List.of("certs", "signing-key", "--to-file", signingKey.toString()))
+                    .expect(0);
             first.register(file(wanted), signingKey).expect(0);
         } else {
             var options = new StringBuilder();

@@ -99,8 +99,8 @@ class SigningKeyScenariosTest {
             assertThat(elsewhere(story, "--latest", fingerprint(story)).expect(0).out())
                     .contains(first)
                     .doesNotContain(forged);
-            elsewhere(story, "--to-snapshot " + earlier, fingerprint(story)).expect(0);
-            assertThat(elsewhere(story, "--to-snapshot " + forged, fingerprint(story)).exitCode())
+            elsewhere(story, "--to-backup " + earlier, fingerprint(story)).expect(0);
+            assertThat(elsewhere(story, "--to-backup " + forged, fingerprint(story)).exitCode())
                     .isNotZero();
             backUp(story);
             story.run("backup prune --keep 1 --window 0s").expect(0);
@@ -133,7 +133,7 @@ class SigningKeyScenariosTest {
             story.expect("HEALTHY");
             verify(story, "");
             elsewhere(story, "--latest", fingerprint(story)).expect(0);
-            elsewhere(story, "--to-snapshot " + suspect, oldKey).expect(0);
+            elsewhere(story, "--to-backup " + suspect, oldKey).expect(0);
         });
     }
 
@@ -173,7 +173,7 @@ class SigningKeyScenariosTest {
             String key = fingerprint(story);
             story.deployment.manager.loseState();
             story.run(
-                            "restore plan --to-snapshot %s --store file://%s --trust %s"
+                            "restore plan --to-backup %s --store file://%s --trust %s"
                                     .formatted(earlier, secondary, key))
                     .expect(0);
         });
@@ -232,7 +232,7 @@ class SigningKeyScenariosTest {
             story.expect("HEALTHY");
             verify(story, "");
             assertThat(story.run("backup status -o json").json().required("gaps")).isEmpty();
-            elsewhere(story, "--to-snapshot " + earlier, fingerprint(story)).expect(0);
+            elsewhere(story, "--to-backup " + earlier, fingerprint(story)).expect(0);
             elsewhere(story, "--latest", fingerprint(story)).expect(0);
         });
     }
@@ -284,8 +284,8 @@ class SigningKeyScenariosTest {
             assertThat(isReplaced(story, rival)).isTrue();
             assertThat(backups(story)).contains(shared).doesNotContain(theirs);
             elsewhere(story, "--latest", fingerprint(story)).expect(0);
-            elsewhere(story, "--to-snapshot " + theirs, rival.fingerprint()).expect(0);
-            elsewhere(story, "--to-snapshot " + shared, rival.fingerprint()).expect(0);
+            elsewhere(story, "--to-backup " + theirs, rival.fingerprint()).expect(0);
+            elsewhere(story, "--to-backup " + shared, rival.fingerprint()).expect(0);
             backUp(story);
             verify(story, "");
         });
@@ -330,7 +330,8 @@ class SigningKeyScenariosTest {
                                     state.resolve("pki/signer/key.pem").toString()))
                     .expect(0);
 
-            story.run(ROTATE).expectRefusal(6, "--signing-key", "quorate certs signing-key --out");
+            story.run(ROTATE)
+                    .expectRefusal(6, "--signing-key", "quorate certs signing-key --to-file");
         });
     }
 

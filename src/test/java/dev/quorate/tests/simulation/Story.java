@@ -123,7 +123,7 @@ final class Story {
     String backUp() throws IOException, InterruptedException {
         String id = run("backup now --wait -o json").json().path("id").asString();
         deployment.pass(3);
-        return "restore run --in-place --to-snapshot " + id;
+        return "restore run --in-place --to-backup " + id;
     }
 
     /// Kills a replacement as soon as the cluster record has it. The old members are still running.

@@ -79,7 +79,7 @@ class TakeBackScenariosTest {
             BackupId theirs = backUp(story, other);
             BackupId own = backUp(story, story.manager);
             String ownOptions =
-                    "--to-snapshot %s --trust %s".formatted(own, fingerprint(story.manager));
+                    "--to-backup %s --trust %s".formatted(own, fingerprint(story.manager));
 
             assertThat(story.run(TAKE_BACK + " --dry-run").expect(0).err())
                     .contains(

@@ -12,8 +12,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// Identifies a backup within its cluster by time and revision, for example
-/// `20260102T030405.678Z-4711`. This is the form that `--to-snapshot` accepts, and it sorts by
-/// time.
+/// `20260102T030405.678Z-4711`. This is the form that `--to-backup` accepts, and it sorts by time.
 ///
 /// @param takenAt truncated to milliseconds
 /// @param revision not negative

@@ -65,7 +65,7 @@ public record ReturnedCopies(
                     Subcommand.RESTORE_KEYS
                             .on(cluster)
                             .with(
-                                    "--to-snapshot",
+                                    "--to-backup",
                                     backup,
                                     "--prefix",
                                     "",

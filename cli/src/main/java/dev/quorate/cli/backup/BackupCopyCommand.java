@@ -29,7 +29,7 @@ import java.util.Optional;
         },
         footer = {
             "  quorate backup copy -c prod --to file:///mnt/offsite",
-            "  quorate backup copy -c prod --to s3://etcd-dr --to-profile dr"
+            "  quorate backup copy -c prod --to s3://etcd-dr --to-s3-profile dr"
         })
 public final class BackupCopyCommand extends RepositoryCommand {
     @Option(
@@ -40,7 +40,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
                             + " spec).")
     private @Nullable String to;
 
-    @Option(names = "--to-profile", paramLabel = "NAME", description = "AWS profile for --to.")
+    @Option(names = "--to-s3-profile", paramLabel = "NAME", description = "AWS profile for --to.")
     private @Nullable String profile;
 
     @Option(names = "--to-s3-endpoint", paramLabel = "URL", description = "S3 server for --to.")
@@ -107,7 +107,7 @@ public final class BackupCopyCommand extends RepositoryCommand {
                                 Optional.ofNullable(storageClass))
                         .withSse(Optional.ofNullable(sse));
         if (!options.equals(S3Options.NONE) && (to == null || !S3Options.applyTo(to))) {
-            throw usageError("--to-profile and --to-s3-* options require --to s3://BUCKET/PREFIX");
+            throw usageError("--to-s3-* options require --to s3://BUCKET/PREFIX");
         }
         return Optional.ofNullable(to).map(text -> Stores.complete(options.address(text)));
     }

@@ -19,8 +19,8 @@ import java.nio.file.Path;
         description = {
             "Add a snapshot file of another tool to the backups",
             "Verifies the file and stores it like a backup, with its own lineage and a hold. It is"
-                + " restored only with --to-snapshot ID, and never counts as the cluster's latest"
-                + " backup. The cluster does not need to be running."
+                    + " restored only with --to-backup ID, and never counts as the cluster's latest"
+                    + " backup. The cluster does not need to be running."
         },
         footer = {
             "  quorate backup import snapshot.db -c prod",

@@ -47,7 +47,7 @@ public final class BackupLogCommand extends RepositoryCommand {
     @Option(names = "--values", description = "Include values.")
     private boolean values;
 
-    @Option(names = "--lines", description = "Stream one JSON object per line.")
+    @Option(names = "--json-lines", description = "Stream one JSON object per line.")
     private boolean lines;
 
     @ArgGroup(exclusive = false)
@@ -68,7 +68,8 @@ public final class BackupLogCommand extends RepositoryCommand {
 
     private int printDeletions(DeletionSearch search) throws IOException, InterruptedException {
         if (keys != null || values || lines) {
-            throw usageError("--deleted cannot be used with --prefix, --key, --values or --lines");
+            throw usageError(
+                    "--deleted cannot be used with --prefix, --key, --values or --json-lines");
         }
         KeyScope selected = search.keys(spec.commandLine());
         HistoryQuery query =

@@ -61,7 +61,7 @@ abstract class RepositoryCommand extends BaseCommand {
 
     /// Suggests a restore of a backup. The plan prints the complete command, with a destination.
     final void suggestRestore(String cluster, String id) {
-        suggest(Subcommand.RESTORE_PLAN.on(cluster).with("--to-snapshot", id));
+        suggest(Subcommand.RESTORE_PLAN.on(cluster).with("--to-backup", id));
     }
 
     /// Suggests accepting a suspect backup, if that is possible. A lost history is better restored.

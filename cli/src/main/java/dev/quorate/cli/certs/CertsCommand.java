@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
         footerHeading = "%nExamples:%n",
         footer = {
             "  quorate certs status -c prod",
-            "  quorate certs issue app -c prod --out /etc/app/etcd"
+            "  quorate certs issue app -c prod --to-dir /etc/app/etcd"
         },
         mixinStandardHelpOptions = true)
 public final class CertsCommand extends CommandGroup {}

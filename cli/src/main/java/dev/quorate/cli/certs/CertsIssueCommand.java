@@ -31,14 +31,14 @@ import java.nio.file.Path;
         },
         footer = {
             "  quorate certs issue app -c prod",
-            "  quorate certs issue kube-apiserver -c prod --out /etc/kubernetes/etcd-client"
+            "  quorate certs issue kube-apiserver -c prod --to-dir /etc/kubernetes/etcd-client"
         })
 public final class CertsIssueCommand extends BaseCommand {
     @Parameters(paramLabel = "NAME", description = "Common name (CN) of the certificate.")
     private String name = "";
 
     @Option(
-            names = "--out",
+            names = "--to-dir",
             paramLabel = "DIR",
             description =
                     "Copy ca.pem, cert.pem and key.pem to this directory. Fails if any of them"

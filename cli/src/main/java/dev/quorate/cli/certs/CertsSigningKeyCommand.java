@@ -33,14 +33,14 @@ import java.util.Optional;
                 + " the recipients that its spec must have. An existing key is then used as it is."
         },
         footer = {
-            "  quorate certs signing-key --out key.pem",
-            "  quorate certs signing-key --out key.pem -c prod --store s3://etcd-backups"
+            "  quorate certs signing-key --to-file key.pem",
+            "  quorate certs signing-key --to-file key.pem -c prod --store s3://etcd-backups"
                     + " --recovery-kit prod.kit"
         })
 public final class CertsSigningKeyCommand extends BaseCommand {
 
     @Option(
-            names = "--out",
+            names = "--to-file",
             required = true,
             paramLabel = "FILE",
             description = "File to write. It is never overwritten.")

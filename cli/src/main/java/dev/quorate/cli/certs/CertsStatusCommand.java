@@ -44,7 +44,7 @@ public final class CertsStatusCommand extends BaseCommand {
     private static final int SERIAL_DIGITS = 16;
 
     @Option(
-            names = "--deadline",
+            names = "--probe-timeout",
             paramLabel = "DURATION",
             converter = DurationOption.class,
             description = "Timeout for each TLS handshake (default: 2s).")

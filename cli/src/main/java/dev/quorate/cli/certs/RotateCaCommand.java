@@ -109,7 +109,7 @@ public final class RotateCaCommand extends CommandGroup {
                                         .then(
                                                 Subcommand.CERTS_ISSUE
                                                         .on(cluster.name())
-                                                        .with("NAME", "--out", "DIR"))
+                                                        .with("NAME", "--to-dir", "DIR"))
                                         .then(
                                                 Phase.STARTED
                                                         .nextCommand(cluster.name())

@@ -52,7 +52,7 @@ public final class ClusterEndpointsCommand extends BaseCommand {
             names = "--cert-dir",
             paramLabel = "DIR",
             description =
-                    "The client's directory with the files from certs issue --out (default:"
+                    "The client's directory with the files from certs issue --to-dir (default:"
                         + " Quorate's own files). Makes HAProxy check /health, with cert.pem and"
                         + " key.pem joined in client.pem.")
     private @Nullable String certDir;

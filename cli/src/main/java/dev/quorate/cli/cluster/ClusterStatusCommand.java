@@ -47,7 +47,7 @@ public final class ClusterStatusCommand extends BaseCommand {
     private static final int ROWS = 23;
 
     @Option(
-            names = "--deadline",
+            names = "--probe-timeout",
             paramLabel = "DURATION",
             converter = DurationOption.class,
             description =

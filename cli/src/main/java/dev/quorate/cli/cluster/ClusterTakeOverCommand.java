@@ -165,7 +165,7 @@ public final class ClusterTakeOverCommand extends ChangeCommand {
         Remedy issue =
                 Subcommand.CERTS_ISSUE
                         .on(plan.cluster())
-                        .with("NAME", "--out", "DIR")
+                        .with("NAME", "--to-dir", "DIR")
                         .comment("for every client");
         if (warnings.isEmpty()) {
             return issue;

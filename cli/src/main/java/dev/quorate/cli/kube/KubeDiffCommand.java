@@ -62,10 +62,10 @@ public final class KubeDiffCommand extends ObjectCommand {
         private @Nullable String time;
 
         @Option(
-                names = "--from-snapshot",
+                names = "--from-backup",
                 paramLabel = "ID",
                 description = "Start at the backup with this ID or ID prefix.")
-        private String snapshot = "";
+        private String backup = "";
 
         @Option(
                 names = "--from-file",
@@ -143,7 +143,7 @@ public final class KubeDiffCommand extends ObjectCommand {
         }
         return start.file != null
                 ? new RestoreTarget.File(start.file)
-                : new RestoreTarget.Snapshot(start.snapshot);
+                : new RestoreTarget.Snapshot(start.backup);
     }
 
     private RestoreTarget end() {

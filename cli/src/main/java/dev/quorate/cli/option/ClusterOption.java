@@ -12,8 +12,7 @@ public final class ClusterOption {
     @Option(
             names = {"-c", "--cluster"},
             paramLabel = "NAME",
-            description =
-                    "Cluster name. Optional for read-only commands if there is only one cluster.")
+            description = "Cluster name. A command that only reads defaults to the only cluster.")
     public @Nullable String name;
 
     @Spec(Spec.Target.MIXEE)

@@ -54,7 +54,7 @@ public final class StoreOptions {
     @Option(
             names = "--s3-ca",
             paramLabel = "FILE",
-            description = "PEM file of CA certificates to trust for S3, instead of the JDK's.")
+            description = "PEM file of CA certificates to trust for S3, instead of the system's.")
     @Nullable String ca;
 
     @Option(

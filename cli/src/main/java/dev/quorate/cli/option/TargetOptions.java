@@ -51,10 +51,10 @@ public class TargetOptions {
     private @Nullable KeyBytes deletedKey;
 
     @Option(
-            names = "--to-snapshot",
+            names = "--to-backup",
             paramLabel = "ID",
             description = "The backup with this ID or ID prefix.")
-    private @Nullable String snapshot;
+    private @Nullable String backup;
 
     public boolean beforeDelete() {
         return deletedKey != null;
@@ -81,9 +81,9 @@ public class TargetOptions {
                     deletedKey.bytes(),
                     deletedBefore.map(text -> timed("--deleted-before", text, now, commandLine)));
         }
-        return latest || snapshot == null
+        return latest || backup == null
                 ? new RestoreTarget.Latest()
-                : new RestoreTarget.Snapshot(snapshot);
+                : new RestoreTarget.Snapshot(backup);
     }
 
     /// Parses `R` or `LINEAGE@R`.

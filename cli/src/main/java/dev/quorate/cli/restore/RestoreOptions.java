@@ -95,7 +95,7 @@ final class RestoreOptions {
     private boolean keepHistory;
 
     @Option(
-            names = "--ca",
+            names = "--ca-dir",
             paramLabel = "DIR",
             description = "Use the CAs in this directory instead of creating new ones.")
     private @Nullable Path caDirectory;

@@ -33,7 +33,7 @@ abstract class TargetCommand extends BaseCommand {
                     "--etcd-version",
                     "--no-bump",
                     "--keep-history",
-                    "--ca",
+                    "--ca-dir",
                     "--inspect");
     static final List<String> ONLY_IN_PLACE =
             List.of("--from-cluster", "--files-at", "--accept-file", "--override", "--reason");

@@ -89,7 +89,7 @@ final class StartupTraining {
         String key = stateRoot.resolve("key.pem").toString();
         String file = stateRoot.resolve("restored.db").toString();
         return new String[][] {
-            {"certs", "signing-key", "--out", key},
+            {"certs", "signing-key", "--to-file", key},
             {"cluster", "adopt", "-f", spec, "--signing-key", key},
             {"backup", "now", "-c", ADOPTED},
             {"backup", "list", "-c", ADOPTED},

@@ -58,7 +58,13 @@ class CertsSigningKeyCommandTest {
     void refusesAKitWithoutAStore() {
         Path key = directory.resolve("key.pem");
 
-        shell().run("certs", "signing-key", "--out=" + key, "-c", "prod", "--recovery-kit=" + kit())
+        shell().run(
+                        "certs",
+                        "signing-key",
+                        "--to-file=" + key,
+                        "-c",
+                        "prod",
+                        "--recovery-kit=" + kit())
                 .expect(2);
 
         assertThat(key).doesNotExist();
@@ -68,7 +74,7 @@ class CertsSigningKeyCommandTest {
         return shell().run(
                         "certs",
                         "signing-key",
-                        "--out=" + directory.resolve(key),
+                        "--to-file=" + directory.resolve(key),
                         "-c",
                         "prod",
                         "--store=" + store,

@@ -155,7 +155,7 @@ class CertsCommandsTest {
     void issuesClientCertificate() throws IOException {
         var out = directory.resolve("app");
 
-        var issued = shell.run("certs", "issue", "app", "-c", "dev", "--out", out.toString());
+        var issued = shell.run("certs", "issue", "app", "-c", "dev", "--to-dir", out.toString());
 
         assertThat(issued.exit()).as(issued.err()).isZero();
         assertThat(issued.out())
@@ -175,7 +175,7 @@ class CertsCommandsTest {
         var out = Files.createDirectory(directory.resolve("app"));
         Files.writeString(out.resolve("key.pem"), "precious");
 
-        var issued = shell.run("certs", "issue", "app", "-c", "dev", "--out", out.toString());
+        var issued = shell.run("certs", "issue", "app", "-c", "dev", "--to-dir", out.toString());
 
         assertThat(issued.exit()).isEqualTo(2);
         assertThat(out.resolve("key.pem")).hasContent("precious");

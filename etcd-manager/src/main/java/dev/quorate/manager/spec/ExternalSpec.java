@@ -207,7 +207,7 @@ public record ExternalSpec(
         Remedy list =
                 Subcommand.RESTORE_KEYS
                         .on(cluster)
-                        .with("--to-snapshot", "ID", "--prefix", "", "--changed-after", restored)
+                        .with("--to-backup", "ID", "--prefix", "", "--changed-after", restored)
                         .comment("lists those writes; --into restores them");
         return rescue.then(store).then(list);
     }

@@ -89,7 +89,7 @@ class ClusterRegistryTest {
         }
     }
 
-    /// A restore that ran out of space is retried, this time with `--ca`.
+    /// A restore that ran out of space is retried, this time with `--ca-dir`.
     @Test
     void refusesCasThatDifferFromRegisteredOnes() throws Exception {
         prepare();

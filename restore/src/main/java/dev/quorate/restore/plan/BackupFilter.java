@@ -85,7 +85,7 @@ record BackupFilter(RestorableCatalog catalog) {
         return newest(catalog::usable)
                 .map(good ->
                         Remedy.check(
-                                "restore the newest usable backup with --to-snapshot " + good.id()))
+                                "restore the newest usable backup with --to-backup " + good.id()))
                 .orElse(Subcommand.BACKUP_LIST.on(catalog.backups().cluster()));
     }
 
@@ -118,7 +118,7 @@ record BackupFilter(RestorableCatalog catalog) {
                     "cluster %s has no usable backup of its own, and imported backups are never selected automatically"
                             .formatted(catalog.backups().cluster()),
                     Remedy.check(
-                            "restore the newest imported backup with --to-snapshot "
+                            "restore the newest imported backup with --to-backup "
                                     + imported.get().id()));
         }
         return ErrorCode.NO_USABLE_BACKUP.error(
@@ -131,7 +131,7 @@ record BackupFilter(RestorableCatalog catalog) {
                         .with("--all")
                         .then(
                                 Remedy.check(
-                                        "to restore a suspect backup anyway, use --to-snapshot"
+                                        "to restore a suspect backup anyway, use --to-backup"
                                                 + " ID"))
                         .then(
                                 newest(Backup::awaitsAcceptance)

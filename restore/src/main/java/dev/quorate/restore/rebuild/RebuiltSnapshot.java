@@ -78,8 +78,7 @@ public record RebuiltSnapshot(
                     "the data built from backup %s differs from the digest that was recorded for revision %d"
                             .formatted(chain.base().id(), chain.revision()),
                     "No data was restored.",
-                    Remedy.check(
-                            "restore the backup alone with --to-snapshot " + chain.base().id()));
+                    Remedy.check("restore the backup alone with --to-backup " + chain.base().id()));
         }
     }
 

@@ -98,7 +98,7 @@ record StagedChanges(
 
     private static OperatorException otherHistory(RestoreChain chain, RestoreRepository source) {
         var base = chain.base().manifest();
-        var remedy = Remedy.check("restore the backup alone with --to-snapshot " + base.id());
+        var remedy = Remedy.check("restore the backup alone with --to-backup " + base.id());
         if (!source.catalog().mismatchAllowed()
                 && source.without(chain.base()).fallbackFor(chain).isPresent()) {
             remedy = remedy.then(Resolution.ALLOW_MISMATCH);

@@ -443,7 +443,7 @@ class RestorePointResolverTest {
             var target = new RestoreTarget.Snapshot(planted.id().toString());
 
             assertThat(refusal(among(ours(), good, planted), target).remedy().text())
-                    .endsWith("--to-snapshot " + good.id());
+                    .endsWith("--to-backup " + good.id());
             assertThat(refusal(among(ours(), planted), target).remedy().text())
                     .isEqualTo("quorate backup list -c dev");
         }

@@ -40,7 +40,7 @@ class ImageIT {
         host.succeed(
                 "docker load -i /var/lib/image.tar && install -d -m 1777 /srv/data"
                         + " /srv/data/store");
-        run("--network none", "certs signing-key --out key.pem").expect(0);
+        run("--network none", "certs signing-key --to-file key.pem").expect(0);
         host.succeed("chown 0:0 /srv/data/key.pem && chmod 644 /srv/data/key.pem");
     }
 

@@ -101,7 +101,7 @@ public class KubeadmRebuildIT {
             assertThat(run(next, "cluster status prod -o wide").words())
                     .doesNotContain("control plane files");
 
-            rebuildsOneNodeWithExpiredCertificates(RESTORE + "--to-snapshot " + early + identity);
+            rebuildsOneNodeWithExpiredCertificates(RESTORE + "--to-backup " + early + identity);
         }
     }
 
@@ -127,7 +127,7 @@ public class KubeadmRebuildIT {
 
     private void readsSecretsFromBeforeTheKeyRotation(String backup, String identity)
             throws Exception {
-        var get = "kube get secret/early -c prod --show-secrets --to-snapshot " + backup;
+        var get = "kube get secret/early -c prod --show-secrets --to-backup " + backup;
         assertThat(run(lost, get).expect(3).err())
                 .contains("aescbc key \"key1\"; add --recovery-kit FILE, --identity FILE");
         assertThat(run(lost, get + identity).expect(0).out()).contains("ZWFybHk=");
@@ -136,7 +136,7 @@ public class KubeadmRebuildIT {
     private void rebuildsAllNodes(String backup, Instant beforeIntrusion, String identity)
             throws Exception {
         var h1 = kubernetes.hosts().host(1);
-        var earlier = RESTORE + "--to-snapshot " + backup;
+        var earlier = RESTORE + "--to-backup " + backup;
         assertThat(run(next, earlier + identity).err()).contains("host trust");
         run(next, "host trust -c prod --replace h1 --replace h2 --yes").expect(0);
         assertThat(run(next, earlier).err())

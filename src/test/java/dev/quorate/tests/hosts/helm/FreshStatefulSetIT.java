@@ -87,7 +87,7 @@ class FreshStatefulSetIT {
         workstation("lost")
                 .succeed(
                         """
-                        quorate certs signing-key --out key.pem -c prod --recovery-kit prod.kit \
+                        quorate certs signing-key --to-file key.pem -c prod --recovery-kit prod.kit \
                           --store s3://%s/%s --s3-endpoint %s --s3-path-style
                         kubectl create secret generic signing-key -n %2$s --from-file=key.pem
                         rm key.pem

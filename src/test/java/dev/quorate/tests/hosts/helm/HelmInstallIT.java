@@ -281,7 +281,7 @@ class HelmInstallIT {
         var namespace = kubernetes.namespace("outage");
         var shell = workstation();
         var fingerprint =
-                shell.succeed("quorate certs signing-key --out own.pem")
+                shell.succeed("quorate certs signing-key --to-file own.pem")
                         .replaceAll("(?s).*(SHA256:\\S+).*", "$1");
         kubernetes.volume(namespace, "state");
         shell.succeed(

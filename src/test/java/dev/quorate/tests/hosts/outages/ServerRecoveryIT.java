@@ -33,7 +33,7 @@ class ServerRecoveryIT {
 
         try (var writer = RecordingWriter.to(cluster)) {
             cluster.etcdctl(first, "put", "config", "bad");
-            run("restore run -c prod --in-place --confirm prod --to-snapshot " + backup).expect(0);
+            run("restore run -c prod --in-place --confirm prod --to-backup " + backup).expect(0);
             assertThat(cluster.etcdctl(first, "get", "config")).contains("good");
             writer.awaitProgress();
             writer.stop();

@@ -261,7 +261,7 @@ class ServerRepairIT {
                 "app",
                 "-c",
                 "prod",
-                "--out",
+                "--to-dir",
                 client.varLib("etcd/app").toString());
         var put =
                 "cd /var/lib/etcd/app; /srv/etcdctl --endpoints https://%s:2379 --cacert ca.pem --cert cert.pem --key key.pem put majority written"

@@ -106,7 +106,7 @@ class SplitBrainIT {
     /// Returns the start of an etcdctl command for the host's own member.
     private String installClient(CreatedCluster cluster, TestHost host) throws Exception {
         host.upload(cluster.programs().etcdctl(), "/srv/etcdctl");
-        run("certs issue app -c prod --out " + host.varLib("etcd/app")).expect(0);
+        run("certs issue app -c prod --to-dir " + host.varLib("etcd/app")).expect(0);
         return "cd /var/lib/etcd/app; /srv/etcdctl --endpoints https://%s:2379 --cacert ca.pem --cert cert.pem --key key.pem "
                 .formatted(host.address());
     }

@@ -86,7 +86,7 @@ class StatefulSetDriverIT extends InPlaceDriverContract {
                                         kubernetes.image(),
                                         limitedKubeconfig(),
                                         Files.createDirectory(files.resolve("store"))));
-        quorate.succeed("certs", "signing-key", "--out", key);
+        quorate.succeed("certs", "signing-key", "--to-file", key);
         quorate.succeed("cluster", "adopt", "-f", spec.toString(), "--signing-key", key);
     }
 

@@ -59,7 +59,7 @@ class ClientsIT {
                                                 BALANCER,
                                                 port));
         var cluster = fleet.create(quorate, "prod", 3, 4);
-        quorate.succeed("certs", "issue", "haproxy", "-c", "prod", "--out", stateRoot + "/tls");
+        quorate.succeed("certs", "issue", "haproxy", "-c", "prod", "--to-dir", stateRoot + "/tls");
         programs.shell(stateRoot, "cat tls/cert.pem tls/key.pem >tls/client.pem; touch haproxy.pid")
                 .expect(0);
         var spec =

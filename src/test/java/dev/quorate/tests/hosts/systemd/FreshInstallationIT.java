@@ -103,7 +103,7 @@ class FreshInstallationIT {
         old.hosts().concurrently(node -> node.succeed(stop));
         assertThat(
                         reader.follow(
-                                page.with("--to-snapshot ID", "--to-snapshot " + backup),
+                                page.with("--to-backup ID", "--to-backup " + backup),
                                 "4. Restore that backup"))
                 .doesNotContain("still running");
 

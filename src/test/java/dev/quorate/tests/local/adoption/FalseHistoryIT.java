@@ -83,7 +83,7 @@ class FalseHistoryIT {
                     .contains("pid " + cloneDaemon.pid(), "quorate backup choose-branch " + branch);
             quorate.run("backup", "prune", "-c", "prod", "--yes").expectRefusal(6, "branches");
             assertThat(text(quorate.run("backup", "verify", "-c", "prod", "--all").expect(13)))
-                    .contains("forked", "--to-snapshot " + backups().getFirst());
+                    .contains("forked", "--to-backup " + backups().getFirst());
             assertThat(
                             text(
                                     quorate.succeed(
@@ -91,7 +91,7 @@ class FalseHistoryIT {
                                             "plan",
                                             "-c",
                                             "prod",
-                                            "--to-snapshot",
+                                            "--to-backup",
                                             backups().getLast())))
                     .contains("may hold the data of a clone");
             assertThat(text(quorate.succeed("restore", "plan", "-c", "prod", "--latest")))

@@ -254,7 +254,7 @@ class SecondAdoptionIT {
         Path file = directory.resolve("prod.yaml");
         Files.writeString(file, Files.readString(file) + "  replacement: {automatic: true}\n");
         Path key = directory.resolve("key.pem");
-        run("certs signing-key --out " + key).expect(0);
+        run("certs signing-key --to-file " + key).expect(0);
 
         run("cluster adopt prod --repair --yes")
                 .expectRefusal(6, "automatic repair", "StatefulSet");

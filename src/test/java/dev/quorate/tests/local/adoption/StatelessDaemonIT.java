@@ -62,7 +62,7 @@ class StatelessDaemonIT {
         secret = Files.createDirectory(directory.resolve("secret"));
         store = Files.createDirectory(directory.resolve("store"));
         fingerprint =
-                quorate.succeed("certs", "signing-key", "--out", path("key.pem")).out().strip();
+                quorate.succeed("certs", "signing-key", "--to-file", path("key.pem")).out().strip();
         mount(directory.resolve("key.pem"));
     }
 
@@ -321,7 +321,7 @@ class StatelessDaemonIT {
         assertThat(stored).content().contains("7h");
 
         Files.delete(directory.resolve("key.pem"));
-        quorate.succeed("certs", "signing-key", "--out", path("key.pem"));
+        quorate.succeed("certs", "signing-key", "--to-file", path("key.pem"));
         mount(directory.resolve("key.pem"));
         writeSpec(endpoints, "");
 
@@ -332,7 +332,7 @@ class StatelessDaemonIT {
     @Test
     void refusesBadInputBeforeRegisteringAnything() throws Exception {
         var key = Files.readString(directory.resolve("key.pem"));
-        quorate.run("certs", "signing-key", "--out", path("key.pem"))
+        quorate.run("certs", "signing-key", "--to-file", path("key.pem"))
                 .expectRefusal(6, "never overwritten");
         assertThat(directory.resolve("key.pem")).hasContent(key);
         quorate.run("daemon", "run", "--spec", path("prod.yaml"))
@@ -349,7 +349,7 @@ class StatelessDaemonIT {
 
         Files.writeString(directory.resolve("key.pem"), "not a key");
         mount(directory.resolve("key.pem"));
-        adopt().expectRefusal(2, "key.pem", "quorate certs signing-key --out FILE");
+        adopt().expectRefusal(2, "key.pem", "quorate certs signing-key --to-file FILE");
         assertThat(quorate.stateRoot().resolve("clusters")).doesNotExist();
     }
 

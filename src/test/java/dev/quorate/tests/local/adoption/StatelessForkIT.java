@@ -35,7 +35,7 @@ class StatelessForkIT {
         try (ExternalEtcd etcd = etcd("original");
                 ExternalEtcd copy = etcd("clone")) {
             Files.createDirectory(directory.resolve("store"));
-            firstPod.succeed("certs", "signing-key", "--out", key());
+            firstPod.succeed("certs", "signing-key", "--to-file", key());
             AdoptedEtcd first = AdoptedEtcd.ofPod(firstPod, etcd, directory);
             AdoptedEtcd clone = AdoptedEtcd.ofPod(clonedPod, copy, directory);
             first.put("shared", "value");

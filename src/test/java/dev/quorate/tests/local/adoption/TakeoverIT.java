@@ -84,7 +84,7 @@ class TakeoverIT {
         assertThat(run.out()).contains("Save the new fingerprint");
         assertThat(signer(next.succeed(adopt("--trust", oldKey)))).isEqualTo(newKey);
         next.succeed("backup", "verify", "--all", "-c", "prod");
-        elsewhere("--to-snapshot", oldBackup, "--trust", newKey).expect(0);
+        elsewhere("--to-backup", oldBackup, "--trust", newKey).expect(0);
         elsewhere("--latest", "--trust", oldKey)
                 .expectRefusal(12, "new signing key", "--to-revision 2");
         assertThat(old.run("backup", "now", "-c", "prod").expect(3).err())

@@ -69,7 +69,7 @@ final class MonitoringStack implements AutoCloseable {
     /// the shipped ones, whose durations `promtool` tests.
     void startPrometheus(Quorate quorate, String daemon) throws IOException {
         var certs = directory.resolve("certs").toString();
-        quorate.succeed("certs", "issue", "prometheus", "-c", "prod", "--out", certs);
+        quorate.succeed("certs", "issue", "prometheus", "-c", "prod", "--to-dir", certs);
         var etcd =
                 quorate.succeed(
                         "cluster",

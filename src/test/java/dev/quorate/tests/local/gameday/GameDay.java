@@ -198,7 +198,7 @@ public final class GameDay implements AutoCloseable {
                 var backup =
                         succeed("backup now -c prod --wait -o json").json().path("id").asString();
                 application.awaitProgress();
-                yield "restore run -c prod --in-place --wait --to-snapshot " + backup + identity();
+                yield "restore run -c prod --in-place --wait --to-backup " + backup + identity();
             }
             case UNDO -> {
                 succeed(prepare(Step.RESTORE, false));
@@ -252,7 +252,7 @@ public final class GameDay implements AutoCloseable {
                                 "-c",
                                 "prod",
                                 "--wait",
-                                "--out",
+                                "--to-dir",
                                 issued.toString()))
                 .expect(0);
         var client = Files.createDirectories(root.resolve("client"));

@@ -137,7 +137,7 @@ class BackupInspectionIT {
                                         ArchivedCluster.NAME,
                                         "--key",
                                         "odd\\x01key",
-                                        "--lines")
+                                        "--json-lines")
                                 .out()
                                 .lines())
                 .hasSize(2)

@@ -136,7 +136,7 @@ class DrillIT {
                 "run",
                 "-c",
                 ArchivedCluster.NAME,
-                "--to-snapshot",
+                "--to-backup",
                 backup,
                 "--to-file",
                 SUBSTITUTE.toString(),
@@ -149,7 +149,7 @@ class DrillIT {
                                     "drill",
                                     "-c",
                                     ArchivedCluster.NAME,
-                                    "--to-snapshot",
+                                    "--to-backup",
                                     other,
                                     "-o",
                                     "json")
@@ -165,7 +165,7 @@ class DrillIT {
         assertThat(lastDrill().path("passed").asBoolean()).isFalse();
         assertThat(QUORATE.run("dr", "status", "-c", ArchivedCluster.NAME).exitCode()).isEqualTo(3);
         assertThat(level(other)).isNotEqualTo("restored");
-        QUORATE.succeed("dr", "drill", "-c", ArchivedCluster.NAME, "--to-snapshot", other);
+        QUORATE.succeed("dr", "drill", "-c", ArchivedCluster.NAME, "--to-backup", other);
         assertThat(level(other)).isEqualTo("restored");
     }
 

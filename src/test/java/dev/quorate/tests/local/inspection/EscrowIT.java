@@ -63,7 +63,7 @@ class EscrowIT {
         var endpoint = client.endpoints().getFirst();
         client.etcdctl(endpoint, "put", "key", "value");
         run(old, "backup now -c dev").expect(0);
-        run(old, "certs issue app -c dev --out " + root.resolve("app")).expect(0);
+        run(old, "certs issue app -c dev --to-dir " + root.resolve("app")).expect(0);
         var trust = fingerprint("dev");
         var pki = old.stateRoot().resolve("clusters/dev/pki");
         MemberProcess.killAll(root);

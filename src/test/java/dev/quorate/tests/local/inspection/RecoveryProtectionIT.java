@@ -140,7 +140,7 @@ class RecoveryProtectionIT {
         assertThat(listed.findValuesAsString("lineage").stream().distinct()).hasSize(2);
         succeed("backup verify --all -c dev --identity FILE");
         succeed(
-                "restore run -c dev --identity FILE --to-snapshot %s --to-file %s"
+                "restore run -c dev --identity FILE --to-backup %s --to-file %s"
                         .formatted(old, directory.resolve("old.db")));
         assertThat(succeed("restore plan -c dev --latest").out()).contains(next);
 

@@ -85,7 +85,7 @@ class CompatibilityIT {
                     JsonMapper.shared().readTree(directory.resolve("expected/" + i + ".json")));
         }
         run("state", "backup verify -c prod --all").expect(0);
-        run("state", "certs issue app -c prod --out " + directory.resolve("app")).expect(0);
+        run("state", "certs issue app -c prod --to-dir " + directory.resolve("app")).expect(0);
         var trusted =
                 SigningKey.load(directory.resolve("state/clusters/prod/pki/signer/key.pem"))
                         .verifyingKey()

@@ -129,7 +129,7 @@ class CaRotationIT {
 
     private ClientCredentials issue(String name) throws IOException {
         var out = Files.createTempDirectory(quorate.stateRoot(), name);
-        quorate.succeed("certs", "issue", name, "-c", "prod", "--out", out.toString());
+        quorate.succeed("certs", "issue", name, "-c", "prod", "--to-dir", out.toString());
         return ClientCredentials.mutualTls(
                 out.resolve("ca.pem"), out.resolve("cert.pem"), out.resolve("key.pem"));
     }

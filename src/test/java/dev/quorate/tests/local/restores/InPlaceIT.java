@@ -381,7 +381,7 @@ class InPlaceIT {
                         .asString();
         var run =
                 quorate.succeed(
-                        words("restore run -c dev --in-place --confirm dev --to-snapshot " + id));
+                        words("restore run -c dev --in-place --confirm dev --to-backup " + id));
         assertThat(run.err()).contains("cannot read this backup");
         assertThat(run.out()).contains("Restored revision " + newer);
         assertThat(CreatedCluster.each(cluster.status(), "version")).containsOnly("3.7.3");

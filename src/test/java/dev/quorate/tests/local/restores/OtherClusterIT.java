@@ -71,7 +71,7 @@ class OtherClusterIT {
                         3L,
                         "--to-time " + between,
                         3L,
-                        "--to-snapshot " + backup,
+                        "--to-backup " + backup,
                         2L);
         for (var target : targets.entrySet()) {
             JsonNode plan =

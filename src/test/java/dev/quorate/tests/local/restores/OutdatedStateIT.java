@@ -64,7 +64,7 @@ class OutdatedStateIT {
         put(cluster, "first");
         var id = run("backup now -c dev -o json").expect(0).json().path("id").asString();
         saveState(cluster);
-        var restore = "restore run -c dev --in-place --confirm dev --to-snapshot " + id;
+        var restore = "restore run -c dev --in-place --confirm dev --to-backup " + id;
         run(restore).expect(0);
         put(cluster, "second");
         var lineage = run(restore + " -o json").expect(0).json().path("lineage");

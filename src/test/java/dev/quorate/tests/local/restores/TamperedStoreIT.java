@@ -170,7 +170,7 @@ class TamperedStoreIT {
                     assertThat(item.path("id").asString()).contains(object);
                     assertThat(item.path("problem").asString()).contains(problem);
                 });
-        expectRestored("--to-snapshot", found.path("newestGood").asString());
+        expectRestored("--to-backup", found.path("newestGood").asString());
         return found;
     }
 
@@ -255,8 +255,8 @@ class TamperedStoreIT {
         var manifest = snapshot(newer).resolve("manifest.json");
         replace(manifest, signed(read(manifest)));
 
-        var refusal = restore(bench.manager, "--to-snapshot", newer);
-        refusal.expectRefusal(12, "signed by an untrusted key", "--to-snapshot " + older);
+        var refusal = restore(bench.manager, "--to-backup", newer);
+        refusal.expectRefusal(12, "signed by an untrusted key", "--to-backup " + older);
         assertThat(refusal.err())
                 .as("anyone who can write to the store can sign")
                 .doesNotContain("--trust");
@@ -271,8 +271,8 @@ class TamperedStoreIT {
         fields.put("suspicions", List.of(Map.of("cause", "KEY_COUNT", "message", "none")));
         replace(manifest, JSON.writeValueAsBytes(fields));
 
-        restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(13, "invalid signature", "--to-snapshot " + older);
+        restore(bench.manager, "--to-backup", newer)
+                .expectRefusal(13, "invalid signature", "--to-backup " + older);
         assertThat(expectRestored("--latest")).isEqualTo(last);
         expectReported(newer, "");
     }
@@ -284,8 +284,8 @@ class TamperedStoreIT {
         fields.remove("signature");
         replace(manifest, JSON.writeValueAsBytes(fields));
 
-        restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(13, "not signed", "--to-snapshot " + older);
+        restore(bench.manager, "--to-backup", newer)
+                .expectRefusal(13, "not signed", "--to-backup " + older);
         assertThat(expectRestored("--latest")).isEqualTo(last);
         expectReported(newer, "not signed");
     }
@@ -296,11 +296,11 @@ class TamperedStoreIT {
         int size = (int) Files.size(data);
         var swapped = Files.readAllBytes(snapshot(older).resolve("data.zst"));
         replace(data, Arrays.copyOf(swapped, size + 1));
-        restore(bench.manager, "--to-snapshot", newer)
-                .expectRefusal(13, "wrong size", "--to-snapshot " + older);
+        restore(bench.manager, "--to-backup", newer)
+                .expectRefusal(13, "wrong size", "--to-backup " + older);
         replace(data, Arrays.copyOf(swapped, size));
 
-        restore(bench.manager, "--to-snapshot", newer)
+        restore(bench.manager, "--to-backup", newer)
                 .expectRefusal(13, newer, "use backup " + older);
         var found = expectReported(newer, "data.zst");
         assertThat(found.path("newestGood").asString()).isEqualTo(older);
@@ -329,7 +329,7 @@ class TamperedStoreIT {
         copy(ours, planted);
         replace(planted.resolve("manifest.json"), signed(fields));
 
-        assertThat(expectRestored("--to-snapshot", newer)).isEqualTo(last - 1);
+        assertThat(expectRestored("--to-backup", newer)).isEqualTo(last - 1);
         expectReported(newer, "signed by another key");
     }
 
@@ -429,7 +429,7 @@ class TamperedStoreIT {
                     signed(verification));
         }
 
-        assertThat(expectRestored("--to-snapshot", newer)).isEqualTo(last - 1);
+        assertThat(expectRestored("--to-backup", newer)).isEqualTo(last - 1);
         var listed = bench.manager.succeed("backup", "list", "-c", "dev", "-o", "json").json();
         assertThat(listed.path("items").valueStream())
                 .filteredOn(item -> item.path("id").asString().equals(newer))

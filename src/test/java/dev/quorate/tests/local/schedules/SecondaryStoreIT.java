@@ -150,7 +150,7 @@ class SecondaryStoreIT {
 
             proxy.setBehavior(FaultyProxy.Action.Forward::new);
             var copy =
-                    "backup copy -c prod --to s3://secondary/manual --to-profile dr"
+                    "backup copy -c prod --to s3://secondary/manual --to-s3-profile dr"
                             + " --to-s3-path-style --to-s3-endpoint "
                             + proxy.endpoint();
             assertThat(quorate.startThrough(environment, copy.split(" ")).await().expect(0).out())
@@ -283,7 +283,7 @@ class SecondaryStoreIT {
                 .contains("does not cover that time", old);
 
         assertThat(cluster.run(copy).expect(0).out()).startsWith("Copied 1 backup and 0 segments");
-        cluster.run("restore plan -c prod --to-snapshot " + id).expect(0);
+        cluster.run("restore plan -c prod --to-backup " + id).expect(0);
         cluster.run("backup verify -c prod --all").expect(0);
     }
 
@@ -303,7 +303,7 @@ class SecondaryStoreIT {
         assertThat(target).doesNotExist();
         cluster.run("backup copy -c prod --to " + source)
                 .expectRefusal(2, "the source and the target are both");
-        cluster.run("backup copy -c prod --to-profile dr").expectRefusal(2, "require --to");
+        cluster.run("backup copy -c prod --to-s3-profile dr").expectRefusal(2, "require --to");
 
         var trusted = copy + " --trust " + fingerprint();
         SecondaryCluster.run(machine, trusted).expect(0);

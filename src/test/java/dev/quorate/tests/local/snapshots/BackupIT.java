@@ -343,7 +343,7 @@ class BackupIT {
         var last = good.path("items").get(1).path("id").asString();
         assertThat(taken.err())
                 .contains("suspect: the key count dropped by more than half: ")
-                .contains("next:  quorate restore plan -c dev ", " --to-snapshot " + last);
+                .contains("next:  quorate restore plan -c dev ", " --to-backup " + last);
         assertThat(retained.path("items")).hasSize(4).containsAll(good.path("items"));
         var plan =
                 quorate(

@@ -229,13 +229,7 @@ class SnapshotFileIT {
         assertThat(latest.path("lost").path("laterLineages")).isEmpty();
         plan("--to-revision", Long.toString(REVISION)).expect(8);
         assertThat(plan("--to-time", "now").out()).doesNotContain(id);
-        assertThat(
-                        plan("--to-snapshot", id)
-                                .expect(0)
-                                .json()
-                                .path("contents")
-                                .path("keys")
-                                .asLong())
+        assertThat(plan("--to-backup", id).expect(0).json().path("contents").path("keys").asLong())
                 .isEqualTo(KEYS);
         assertThat(cluster.status().path("protection").path("lastSnapshotId").asString())
                 .isEqualTo(ownId);
@@ -277,7 +271,7 @@ class SnapshotFileIT {
 
         assertThat(backups()).hasSize(1);
         quorate.succeed("backup", "verify", "--all", "-c", "prod");
-        plan("--latest").expectRefusal(8, "--to-snapshot " + first.path("id").asString());
+        plan("--latest").expectRefusal(8, "--to-backup " + first.path("id").asString());
         assertThat(cluster().path("protection").hasNonNull("lastSnapshotId")).isFalse();
     }
 
@@ -319,7 +313,7 @@ class SnapshotFileIT {
                         "run",
                         "-c",
                         "prod",
-                        "--to-snapshot",
+                        "--to-backup",
                         id,
                         "--to-file",
                         exported.toString())
@@ -329,7 +323,7 @@ class SnapshotFileIT {
                 "run",
                 "-c",
                 "prod",
-                "--to-snapshot",
+                "--to-backup",
                 id,
                 "--to-file",
                 exported.toString(),

@@ -30,7 +30,7 @@ class StateClusterIT {
     void forgedValuesStopOnlyTheirClusterUntilTheStateIsRestored() throws Exception {
         var state = quorate.create("state", 1, "3.6.16");
         var pki = directory.resolve("pki");
-        quorate.succeed("certs", "issue", "managers", "-c", "state", "--out", pki.toString());
+        quorate.succeed("certs", "issue", "managers", "-c", "state", "--to-dir", pki.toString());
         var variables =
                 Map.of(
                         "QUORATE_STATE",

@@ -325,7 +325,7 @@ class S3EnvironmentIT {
 
     @Test
     void daemonLogsInvalidEndpointWithoutItsPassword(@TempDir Path work) throws Exception {
-        run(KEYS, "certs signing-key --out " + work.resolve("key")).expect(0);
+        run(KEYS, "certs signing-key --to-file " + work.resolve("key")).expect(0);
         register(work, "");
         var env = List.of("env", "AWS_ENDPOINT_URL_S3=http://ops:hunter^@" + dead);
 
@@ -468,7 +468,7 @@ class S3EnvironmentIT {
 
     @Test
     void keepsStoredServerSettingsUntilAnotherServerIsNamed(@TempDir Path work) throws Exception {
-        run(KEYS, "certs signing-key --out " + work.resolve("key")).expect(0);
+        run(KEYS, "certs signing-key --to-file " + work.resolve("key")).expect(0);
         String endpoint = "AWS_ENDPOINT_URL=" + tls.endpoint();
         String first = register(work, trust + "AWS_REGION=GRA " + endpoint);
         assertThat(first).contains(tls.endpoint().toString(), "GRA", "caFile");

@@ -277,7 +277,7 @@ class StoreTrialIT {
     @Test
     void triesTheStoreOfAGivenKeyUntilItHasARepository(@TempDir Path directory) throws Exception {
         Path key = directory.resolve("key.pem");
-        QUORATE.succeed("certs", "signing-key", "--out", key.toString());
+        QUORATE.succeed("certs", "signing-key", "--to-file", key.toString());
         String register =
                 "cluster adopt --signing-key %s -f %s"
                         .formatted(

@@ -159,7 +159,7 @@ public final class EtcdStatefulSet {
                                         Files.createDirectories(files.resolve("store"))));
         Path key = files.resolve("key.pem");
         if (!Files.exists(key)) {
-            quorate.succeed("certs", "signing-key", "--out", key.toString());
+            quorate.succeed("certs", "signing-key", "--to-file", key.toString());
         }
         quorate.succeed("cluster", "adopt", "-f", spec.toString(), "--signing-key", key.toString());
     }

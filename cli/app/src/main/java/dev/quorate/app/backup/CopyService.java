@@ -57,7 +57,6 @@ public final class CopyService {
                         .map(word ->
                                 switch (word) {
                                     case "--store" -> "--to";
-                                    case "--s3-profile" -> "--to-profile";
                                     default -> word.replaceFirst("^--s3-", "--to-s3-");
                                 });
         return Subcommand.BACKUP_COPY

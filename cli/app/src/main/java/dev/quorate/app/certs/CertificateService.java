@@ -228,7 +228,7 @@ public final class CertificateService {
             throw ErrorCode.FILE_EXISTS.error(
                     file + " already exists",
                     "No certificate was issued and no file was changed.",
-                    Remedy.check("move the file, or choose another directory with --out"));
+                    Remedy.check("move the file, or choose another directory with --to-dir"));
         }
     }
 
@@ -337,7 +337,7 @@ public final class CertificateService {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw ErrorCode.ALREADY_EXISTS.error(
                     "%s already exists, and a signing key is never overwritten".formatted(file),
-                    Remedy.check("pass another file with --out"));
+                    Remedy.check("pass another file with --to-file"));
         }
         var key = SigningKey.create();
         key.save(file);

@@ -267,7 +267,7 @@ public final class SigningKeyRotation {
                             .formatted(cluster.name()),
                     UNCHANGED,
                     Subcommand.CERTS_SIGNING_KEY
-                            .with("--out", "new-key.pem")
+                            .with("--to-file", "new-key.pem")
                             .then(
                                     Remedy.check(
                                             "start the daemon with that key, an empty state"

@@ -71,6 +71,6 @@ public record UncoveredBackups(
                                 signer,
                                 newest.revision(),
                                 Text.time(newest.takenAt())),
-                "           --to-snapshot %s --trust %s".formatted(newest, trust));
+                "           --to-backup %s --trust %s".formatted(newest, trust));
     }
 }

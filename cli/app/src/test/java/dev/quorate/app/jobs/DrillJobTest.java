@@ -77,7 +77,7 @@ class DrillJobTest {
                 ErrorCode.BACKUP_DAMAGED.error(
                         "backup x is corrupt",
                         "Nothing was written.",
-                        Remedy.check("use the previous backup: --to-snapshot w"));
+                        Remedy.check("use the previous backup: --to-backup w"));
 
         assertThat(DrillJob.outcome(drill, Optional.of(damage)))
                 .isEqualTo(

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 ///
 /// @param endpoint scheme, host and port only
 /// @param pathStyle true to put the bucket in the URL path instead of the host name
-/// @param caFile a PEM file of CA certificates to trust instead of the JDK's
+/// @param caFile a PEM file of CA certificates to trust instead of the system's
 /// @param profile the AWS profile, which takes precedence over the `AWS_*` variables
 /// @param sse the value of `x-amz-server-side-encryption` for new objects
 /// @param kmsKeyId the KMS key with which the server encrypts new objects
