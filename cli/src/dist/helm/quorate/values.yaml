@@ -77,7 +77,7 @@ daemon:
 
 # The state directory holds history and logins, and is the scratch space of snapshots, drills and restores. Allow for four
 # times the size of the database. Backups continue without a gap when it is lost.
-storage:
+persistence:
   # Uses a persistent volume instead of an emptyDir.
   existingClaim: ""
   # The limit of the emptyDir, such as 40Gi. Kubernetes evicts a pod that exceeds it.

@@ -29,10 +29,10 @@ spec:
       terminationGracePeriodSeconds: 60
       {{- include "quorate.pod" . | nindent 6 }}
         - name: state
-          {{- if .Values.storage.existingClaim }}
-          persistentVolumeClaim: {claimName: {{ .Values.storage.existingClaim | quote }}}
+          {{- if .Values.persistence.existingClaim }}
+          persistentVolumeClaim: {claimName: {{ .Values.persistence.existingClaim | quote }}}
           {{- else }}
-          emptyDir: { {{- with .Values.storage.sizeLimit }}sizeLimit: {{ quote . }}{{ end -}} }
+          emptyDir: { {{- with .Values.persistence.sizeLimit }}sizeLimit: {{ quote . }}{{ end -}} }
           {{- end }}
         {{- with .Values.identity.existingSecret }}
         - {name: identity, secret: {secretName: {{ quote . }}, items: [{key: identity.txt, path: identity.txt}]}}

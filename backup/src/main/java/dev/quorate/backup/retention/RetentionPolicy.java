@@ -29,11 +29,12 @@ import java.util.stream.Collectors;
 /// @param keep the minimum number of newest verified backups, across all lineages; at least 1
 /// @param window the recovery window; every point within it stays restorable, from the base
 ///   snapshot that archived changes at its start are replayed onto
-/// @param hourly the number of newest hours whose backups are all retained; older backups within
-///   the window are thinned to one per day where the archive covers them
+/// @param unthinnedHours the number of newest hours whose backups are all retained; older backups
+///   within the window are thinned to one per day where the archive covers them
 /// @param daily the number of days to retain the newest verified backup of each day
 /// @param weekly the same for weeks, which start on Monday in UTC
-public record RetentionPolicy(int keep, Duration window, int hourly, int daily, int weekly) {
+public record RetentionPolicy(
+        int keep, Duration window, int unthinnedHours, int daily, int weekly) {
 
     private static final Duration DAY = Duration.ofDays(1);
 
@@ -46,10 +47,10 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
                     .thenComparing(RetentionCandidate::id);
 
     public RetentionPolicy {
-        if (keep < 1 || window.isNegative() || hourly < 0 || daily < 0 || weekly < 0) {
+        if (keep < 1 || window.isNegative() || unthinnedHours < 0 || daily < 0 || weekly < 0) {
             throw new IllegalArgumentException(
-                    "invalid retention policy: keep %d, window %s, hourly %d, daily %d, weekly %d"
-                            .formatted(keep, window, hourly, daily, weekly));
+                    "invalid retention policy: keep %d, window %s, unthinned hours %d, daily %d, weekly %d"
+                            .formatted(keep, window, unthinnedHours, daily, weekly));
         }
     }
 
@@ -71,7 +72,7 @@ public record RetentionPolicy(int keep, Duration window, int hourly, int daily, 
                 newestFirst.stream()
                         .map(RetentionPolicy::hour)
                         .distinct()
-                        .limit(hourly)
+                        .limit(unthinnedHours)
                         .collect(Collectors.toSet());
         var days = newestOfEach(newestFirst, Integer.MAX_VALUE, RetentionPolicy::day);
         return plan.kept().stream()

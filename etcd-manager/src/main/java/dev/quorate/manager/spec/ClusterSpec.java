@@ -179,10 +179,11 @@ public sealed interface ClusterSpec permits ManagedSpec, AdoptedSpec {
 
     /// @param keep the minimum number of newest verified backups to retain; at least 1
     /// @param window the recovery window; every point within it stays restorable
-    /// @param hourly the number of newest hours whose backups are never thinned
+    /// @param thinAfter the age after which backups within the window may be thinned
     /// @param daily the number of days to retain the newest backup of each day; 0 for none
     /// @param weekly the number of weeks to retain the newest backup of each week; 0 for none
-    record RetentionSettings(int keep, Duration window, int hourly, int daily, int weekly) {}
+    record RetentionSettings(
+            int keep, Duration window, Duration thinAfter, int daily, int weekly) {}
 
     /// @param sharePercent the percentage of stored data to verify per run, round-robin; 1 to 100
     record VerificationSettings(CronSchedule schedule, int sharePercent) {}

@@ -221,7 +221,7 @@ record EtcdPod(
 
     String clusterToken() {
         return spec.clusterToken()
-                .or(() -> setting("initial-cluster-token", "token", hidesFlags()))
+                .or(() -> setting("initial-cluster-token", "clusterToken", hidesFlags()))
                 .orElse("etcd-cluster");
     }
 

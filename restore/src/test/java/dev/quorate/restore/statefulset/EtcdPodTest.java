@@ -113,12 +113,12 @@ class EtcdPodTest {
             textBlock =
                     """
                     command: [/start.sh]                                                | set external.statefulSet.dataDir
-                    command: [/start.sh], env: [{name: ETCD_DATA_DIR, value: /data}]    | set external.statefulSet.token
+                    command: [/start.sh], env: [{name: ETCD_DATA_DIR, value: /data}]    | set external.statefulSet.clusterToken
                     command: [etcd, --config-file=/etcd.yaml, --data-dir=/data]         | set external.statefulSet.dataDir
                     command: [sh, -c, 'etcd --data-dir /data --wal-dir $LOG']           | set external.statefulSet.walDir
                     command: [sh, -c, 'etcd --data-dir /data/a; etcd --data-dir /data'] | set external.statefulSet.dataDir
                     command: [etcd, --data-dir=/data/tmp/etcd]                          | /data/tmp/etcd is not on a volume
-                    command: [etcd, --data-dir=/data], envFrom: [{secretRef: {name: a}}] | set external.statefulSet.token
+                    command: [etcd, --data-dir=/data], envFrom: [{secretRef: {name: a}}] | set external.statefulSet.clusterToken
                     command: [etcd, --data-dir=/database]                               | /database is not on a volume
                     command: [etcd, --data-dir=/data, --wal-dir=/log]                   | /log is not on a volume
                     command: [etcd, --data-dir=/data, --wal-dir=/data/member/log]       | cannot be renamed

@@ -69,13 +69,13 @@ class HelmChartTest {
                   name: "123"
                   spec:
                     external: {statefulSet: {name: etcd, namespace: milvus}}
-                    backup: {archive: {flushBytes: 8388608}, retention: {hourly: 48}, snapshots: {cron: "*/5 * * * *"}}
+                    backup: {archive: {flushBytes: 8388608}, retention: {thinAfter: 2d}, snapshots: {cron: "*/5 * * * *"}}
                 signingKey: {existingSecret: key}
                 store: {existingSecret: store}
                 identity: {existingSecret: identity}
                 etcd: {tlsSecret: client, passwordSecret: root, passwordKey: etcd-root-password}
                 daemon: {existingSecret: daemon}
-                storage: {sizeLimit: 40Gi}
+                persistence: {sizeLimit: 40Gi}
                 rbac: {restoreStatefulSet: true, restoreObjects: true}
                 serviceMonitor: {enabled: true, labels: {release: prometheus}}
                 prometheusRule: {enabled: true}

@@ -296,7 +296,7 @@ class HelmInstallIT {
                         .with(
                                 """
                                 signingKey: {existingSecret: own-key}
-                                storage: {existingClaim: state}
+                                persistence: {existingClaim: state}
                                 cluster: {spec: {external: {endpoints: ["http://127.0.0.1:2379"]}, backup: {s3: {endpoint: "http://127.0.0.1:9000"}}}}
                                 """);
 

@@ -68,7 +68,7 @@ class DaemonSoak {
                 # A busy machine would skip hourly snapshots, and the figures would follow its load.
                 snapshots: {cron: "0 */2 * * *"}
                 archive: {flushEvery: 1s}
-                retention: {keep: 3, window: %2$dd, hourly: 12, daily: 5, weekly: 0}
+                retention: {keep: 3, window: %2$dd, thinAfter: 12h, daily: 5, weekly: 0}
             """;
 
     @RegisterExtension

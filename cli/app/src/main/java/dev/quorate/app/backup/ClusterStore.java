@@ -70,7 +70,7 @@ public record ClusterStore(StoreAddress address, BackupStore store, BackupReposi
         return new RetentionPolicy(
                 settings.keep(),
                 settings.window(),
-                settings.hourly(),
+                Math.toIntExact(Math.ceilDiv(settings.thinAfter().toSeconds(), 3600)),
                 settings.daily(),
                 settings.weekly());
     }

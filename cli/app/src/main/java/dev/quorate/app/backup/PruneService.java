@@ -111,7 +111,7 @@ public final class PruneService {
                 new RetentionPolicy(
                         keep == null ? configured.keep() : keep,
                         window == null ? configured.window() : window,
-                        configured.hourly(),
+                        configured.unthinnedHours(),
                         configured.daily(),
                         configured.weekly());
         try (var _ = progress.task(BackupService.READING)) {

@@ -187,6 +187,6 @@ public record DaemonConfig(
     }
 
     static SectionSchema schema(String path, String... keys) {
-        return new SectionSchema(path, List.of(keys), Map.of());
+        return new SectionSchema(path, List.of(keys));
     }
 }

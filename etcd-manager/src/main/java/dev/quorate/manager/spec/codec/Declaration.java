@@ -7,9 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -25,9 +23,6 @@ sealed class Declaration permits Key {
     final String path;
 
     final List<Declaration> children = new ArrayList<>();
-
-    /// The keys of a mapping that are reserved, each with the feature that it stands for.
-    final Map<String, String> reserved = new HashMap<>();
 
     /// Keywords of JSON Schema, as the entries of a YAML flow mapping.
     final List<String> constraints = new ArrayList<>();
@@ -53,7 +48,7 @@ sealed class Declaration permits Key {
 
     SectionSchema schema() {
         var keys = children.stream().map(child -> child.name).toList();
-        return new SectionSchema(label(), keys, reserved, this::mappingThatAllows);
+        return new SectionSchema(label(), keys, this::mappingThatAllows);
     }
 
     /// Returns the section of this mapping, or empty if it is absent or invalid.
@@ -93,8 +88,7 @@ sealed class Declaration permits Key {
         if (parent != null) {
             return parent.mappingThatAllows(key);
         }
-        return all().filter(each ->
-                        each.schema().keys().contains(key) || each.reserved.containsKey(key))
+        return all().filter(each -> each.schema().keys().contains(key))
                 .map(Declaration::label)
                 .min(Comparator.comparingInt(String::length));
     }

@@ -184,7 +184,7 @@ final class ExternalFormat {
                 keys.keyIf("walDir", FILE, StatefulSetSpec::walDir)
                         .optional("etcd's --wal-dir" + hidden);
         var clusterToken =
-                keys.keyIf("token", WORD, StatefulSetSpec::clusterToken)
+                keys.keyIf("clusterToken", WORD, StatefulSetSpec::clusterToken)
                         .optional("etcd's --initial-cluster-token" + hidden);
         var kubeconfig =
                 keys.keyIf("kubeconfig", FILE, StatefulSetSpec::kubeconfig)

@@ -152,8 +152,6 @@ final class PolicyFormat {
     }
 
     private static Decoder<RetentionSettings> retention(Keys<RetentionSettings> keys) {
-        List.of("monthly", "yearly")
-                .forEach(tier -> keys.mapping.reserved.put(tier, "retention tier"));
         var keep =
                 keys.key("keep", integer(1, 10_000), RetentionSettings::keep)
                         .byDefault("7", "The minimum number of newest verified backups to retain.");
@@ -162,13 +160,12 @@ final class PolicyFormat {
                         .byDefault(
                                 "14d",
                                 "The recovery window, in which every point stays restorable.");
-        var hourly =
-                keys.key("hourly", integer(0, 100_000), RetentionSettings::hourly)
+        var thinAfter =
+                keys.key("thinAfter", duration("1h", "100y"), RetentionSettings::thinAfter)
                         .byDefault(
-                                "48",
-                                "The number of hours to retain every backup. Older unencrypted"
-                                    + " backups in the window are thinned to one per day where the"
-                                    + " archive covers them.");
+                                "2d",
+                                "The age after which unencrypted backups in the window are thinned"
+                                        + " to one per day where the archive covers them.");
         var daily =
                 keys.key("daily", integer(0, 3_660), RetentionSettings::daily)
                         .byDefault("30", "The number of days to retain one backup per day.");
@@ -179,7 +176,7 @@ final class PolicyFormat {
                 new RetentionSettings(
                         keep.get(in),
                         window.get(in),
-                        hourly.get(in),
+                        thinAfter.get(in),
                         daily.get(in),
                         weekly.get(in));
     }

@@ -321,7 +321,8 @@ public final class SpecDiff {
                             old.verification(),
                             VerificationSettings::sharePercent);
             case "backup.retention.keep" -> now.retention().keep() < old.retention().keep();
-            case "backup.retention.hourly" -> now.retention().hourly() < old.retention().hourly();
+            case "backup.retention.thinAfter" ->
+                    now.retention().thinAfter().compareTo(old.retention().thinAfter()) < 0;
             case "backup.retention.daily" -> now.retention().daily() < old.retention().daily();
             case "backup.retention.weekly" -> now.retention().weekly() < old.retention().weekly();
             case "backup.retention.window" ->

@@ -108,13 +108,7 @@ public final class Section {
     }
 
     private static void refuseUnknown(Field field, SectionSchema part) {
-        var later = part.reserved().get(field.name());
-        if (later != null) {
-            field.refuseKey(
-                    "%s (%s) is not supported by this version of Quorate"
-                            .formatted(field.name(), later),
-                    "remove it");
-        } else if (!part.keys().contains(field.name())) {
+        if (!part.keys().contains(field.name())) {
             field.refuseKey("unknown key", part.remedyFor(field.name()));
         }
     }

@@ -3,24 +3,18 @@ package dev.quorate.manager.spec.yaml;
 import dev.quorate.manager.spec.value.DidYouMean;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
-/// The keys that one mapping allows. Keys that are reserved for a later version are rejected rather
-/// than ignored, so that a user never silently gets less than requested.
+/// The keys that one mapping allows. Other keys are rejected rather than ignored, so that a user
+/// never silently gets less than requested.
 ///
 /// @param path the path of the mapping, for messages
-/// @param reserved the reserved keys, each with the feature that it stands for
 /// @param elsewhere finds the path of another mapping that allows a key
 public record SectionSchema(
-        String path,
-        List<String> keys,
-        Map<String, String> reserved,
-        Function<String, Optional<String>> elsewhere) {
-    public SectionSchema(String path, List<String> keys, Map<String, String> reserved) {
-        this(path, keys, reserved, _ -> Optional.empty());
+        String path, List<String> keys, Function<String, Optional<String>> elsewhere) {
+    public SectionSchema(String path, List<String> keys) {
+        this(path, keys, _ -> Optional.empty());
     }
 
     String keysRemedy() {
@@ -29,9 +23,8 @@ public record SectionSchema(
 
     /// Suggests a fix for an unknown key.
     String remedyFor(String unknown) {
-        var all = Stream.concat(keys.stream(), reserved.keySet().stream()).toList();
         return new DidYouMean(unknown)
-                .among(all)
+                .among(keys)
                 .map("did you mean %s?"::formatted)
                 .or(() -> elsewhere.apply(unknown).map("move it under %s"::formatted))
                 .orElseGet(

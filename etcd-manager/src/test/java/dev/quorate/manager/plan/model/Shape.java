@@ -116,7 +116,8 @@ public record Shape(List<Condition> members, int spares, EtcdVersion version) {
                                 List.of(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                new RetentionSettings(7, Duration.ofDays(14), 48, 30, 12),
+                                new RetentionSettings(
+                                        7, Duration.ofDays(14), Duration.ofDays(2), 30, 12),
                                 Optional.empty()),
                         ObjectiveSettings.NONE,
                         Optional.empty(),

@@ -77,7 +77,7 @@ class ExternalSpecTest {
                 SPEC.replace(
                         "installation: kubeadm",
                         "statefulSet: {name: etcd, image: 'localhost/quorate:1', dataDir: /data,"
-                                + " token: t}");
+                                + " clusterToken: t}");
         var spec = READER.read("prod.yaml", text, SpecOrigin.USER).orThrow();
         var external = ((AdoptedSpec) spec).access();
         var written = SpecWriter.yaml(spec);

@@ -82,7 +82,11 @@ class SpecReaderTest {
                                                         new FlushSettings(
                                                                 Duration.ofSeconds(5), 4L << 20)),
                                                 new RetentionSettings(
-                                                        7, Duration.ofDays(14), 48, 30, 12),
+                                                        7,
+                                                        Duration.ofDays(14),
+                                                        Duration.ofDays(2),
+                                                        30,
+                                                        12),
                                                 Optional.of(
                                                         new VerificationSettings(
                                                                 schedule("30 4 * * *", "UTC"),
@@ -127,7 +131,11 @@ class SpecReaderTest {
                                                         new FlushSettings(
                                                                 Duration.ofSeconds(5), 4L << 20)),
                                                 new RetentionSettings(
-                                                        7, Duration.ofDays(14), 48, 30, 12),
+                                                        7,
+                                                        Duration.ofDays(14),
+                                                        Duration.ofDays(2),
+                                                        30,
+                                                        12),
                                                 Optional.of(
                                                         new VerificationSettings(
                                                                 schedule("30 4 * * *", "UTC"),

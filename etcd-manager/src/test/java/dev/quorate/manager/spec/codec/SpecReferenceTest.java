@@ -28,15 +28,6 @@ class SpecReferenceTest {
     }
 
     @Test
-    void documentsReservedFields() {
-        var section = PAGE.substring(PAGE.indexOf("## Reserved fields"));
-
-        assertThat(keys().flatMap(key -> key.reserved.keySet().stream()))
-                .isNotEmpty()
-                .allSatisfy(key -> assertThat(section).contains("`" + key + "`"));
-    }
-
-    @Test
     void documentsCorrectDefaults() {
         assertThat(keys().filter(key -> key.defaultText.isPresent()))
                 .isNotEmpty()

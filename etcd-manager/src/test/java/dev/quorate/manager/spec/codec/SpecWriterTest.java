@@ -137,7 +137,7 @@ class SpecWriterTest {
                             retention:
                               keep: 7
                               window: 14d
-                              hourly: 48
+                              thinAfter: 2d
                               daily: 30
                               weekly: 12
                             verification:
@@ -208,7 +208,7 @@ class SpecWriterTest {
                                     new RetentionSettings(
                                             1 + random.nextInt(10_000),
                                             Duration.ofHours(1 + random.nextInt(800_000)),
-                                            random.nextInt(100_001),
+                                            Duration.ofHours(1 + random.nextInt(100_000)),
                                             random.nextInt(3_661),
                                             random.nextInt(521)),
                                     maybe(
