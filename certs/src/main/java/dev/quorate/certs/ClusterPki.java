@@ -1,12 +1,9 @@
 package dev.quorate.certs;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
-import dev.quorate.io.DurableFiles;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,7 +23,6 @@ import java.util.stream.Stream;
 /// members/NAME/{peer,server}/     member certificates and keys
 /// clients/NAME/                   client certificates and keys; Quorate uses `quorate`
 /// signer/key.pem                  signs objects in the backup store
-/// signer/predecessors             the keys that a takeover in format 1 replaced
 /// ```
 ///
 /// Every directory except `signer` is a [KeyPairDirectory]. Callers must ensure that only one
@@ -107,23 +103,16 @@ public final class ClusterPki {
         return open(directory);
     }
 
-    /// Stores an existing signing key, unless the directory already has one, and its predecessors.
+    /// Stores an existing signing key, unless the directory already has one.
     public static void importSigner(Path directory, SigningKey key) throws IOException {
         if (!Files.exists(signerFile(directory))) {
             key.save(signerFile(directory));
-        }
-        var lines = new StringBuilder();
-        key.verifyingKey().predecessors().forEach(old -> lines.append(old.toBase64()).append('\n'));
-        if (!lines.isEmpty() && !key.verifyingKey().restrictsPredecessors()) {
-            DurableFiles.replace(
-                    predecessorsFile(directory), lines.toString().getBytes(ISO_8859_1));
         }
     }
 
     /// Atomically replaces the signing key with a result of [SigningKey#replacing].
     public static void replaceSigner(Path directory, SigningKey key) throws IOException {
         key.replace(signerFile(directory));
-        Files.deleteIfExists(predecessorsFile(directory));
     }
 
     /// Checks that [#createFrom] can use the CAs.
@@ -311,21 +300,7 @@ public final class ClusterPki {
 
     /// @throws OperatorException if the key is missing or unusable
     public SigningKey signer() throws IOException {
-        var key = SigningKey.load(signerFile(directory));
-        if (key.verifyingKey().restrictsPredecessors()) {
-            return key;
-        }
-        var file = predecessorsFile(directory);
-        try {
-            var lines =
-                    Files.exists(file) ? Files.readAllLines(file, ISO_8859_1) : List.<String>of();
-            return key.succeeding(lines.stream().map(VerifyingKey::parse).toList());
-        } catch (IllegalArgumentException damaged) {
-            throw FileProblem.INVALID.at(
-                    file,
-                    "is not a list of public keys",
-                    Remedy.check("restore the file from a copy of the cluster's pki directory"));
-        }
+        return SigningKey.load(signerFile(directory));
     }
 
     public CaRotation rotation() {
@@ -403,10 +378,6 @@ public final class ClusterPki {
             pki.issueClient(OWN_CLIENT, leafValidity, now);
         }
         return pki;
-    }
-
-    private static Path predecessorsFile(Path directory) {
-        return signerFile(directory).resolveSibling("predecessors");
     }
 
     public static Path signerFile(Path directory) {

@@ -146,11 +146,6 @@ public final class SigningKey {
         return new SigningKey(privateKey, verifyingKey.replacing(earlier, content));
     }
 
-    /// Returns this key as the [successor][VerifyingKey#succeeding] of earlier keys.
-    public SigningKey succeeding(List<VerifyingKey> earlier) {
-        return new SigningKey(privateKey, verifyingKey.succeeding(earlier));
-    }
-
     public VerifyingKey verifyingKey() {
         return verifyingKey;
     }

@@ -53,8 +53,8 @@ public final class VerifyingKey {
         return decode(Arrays.concatenate(X509_PREFIX, point));
     }
 
-    /// Returns this key with further predecessors that are trusted for any content, as takeovers in
-    /// format 1 recorded them.
+    /// Returns this key with further predecessors that are trusted for any content. The result is
+    /// never stored, and is only for files that no other manager can write.
     public VerifyingKey succeeding(List<VerifyingKey> earlier) {
         return new VerifyingKey(
                 key, others(predecessors, earlier), others(unrestricted, earlier), endorsed);

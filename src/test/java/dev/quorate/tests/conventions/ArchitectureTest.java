@@ -290,8 +290,8 @@ class ArchitectureTest {
                     URI.getHost: Urls Download KubeconfigReader ListenAddress
                     # One class decides whether a signature is trusted.
                     VerifyingKey.accepts: SignatureStatus VerifyingKey
-                    # Only takeovers in format 1 and the local spool need no endorsement.
-                    (Signing|Verifying)Key.succeeding: ClusterPki SigningKey Spool Successions
+                    # Only the local spool needs no endorsement.
+                    VerifyingKey.succeeding: Spool
                     # Only SettingsGate stores a spec or creates settings for upload. The others print or compare a spec, or change other files.
                     SpecWriter.yaml: InheritedSettings Relocation ServerSpec SettingsGate SettingsInForce SpecDiff SpecLoader
                     (File|Etcd)?StateStore.changeFiles: ChainKeys ControlPlaneRebuild EscrowArchive HostTrust ManagerRecovery SettingsGate StateContent StoredClusterState

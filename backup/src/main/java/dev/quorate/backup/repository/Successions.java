@@ -11,6 +11,7 @@ import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.SmallObject;
 import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
@@ -36,18 +37,14 @@ import java.util.function.Predicate;
 /// never to a successor. The only effect on a replaced key is that its manager stops deleting and
 /// overwriting, and reports it.
 public record Successions(BackupStore store, RepositoryLayout layout) {
-    /// The predecessors in such a record are trusted for any content.
-    private static final int UNRESTRICTED_FORMAT = 1;
-
-    private static final int FORMAT = 2;
-
     /// Anyone who can write to the store can make a chain of records longer.
     private static final int RIVALS_MAX = 32;
 
     /// The content of a succession record.
     ///
     /// @param predecessors public keys in base64
-    public record Stored(int format, List<String> predecessors) {}
+    @Versioned(format = 1)
+    public record Stored(List<String> predecessors) {}
 
     /// A signed statement that a key was replaced.
     public record Replacement(ObjectKey record) {
@@ -142,9 +139,6 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
                     stored.predecessors().stream().map(VerifyingKey::parse).toList();
             if (!(json.signatureStatus() instanceof SignatureStatus.Signed(var signer, _))) {
                 return Optional.empty();
-            }
-            if (stored.format() == UNRESTRICTED_FORMAT) {
-                return Optional.of(signer.succeeding(earlier));
             }
             return Optional.of(signer.replacing(earlier, DigestSet.EMPTY));
         } catch (NoSuchFileException | DocumentException | IllegalArgumentException invalid) {
@@ -248,11 +242,8 @@ public record Successions(BackupStore store, RepositoryLayout layout) {
     }
 
     private static byte[] signedRecord(SigningKey key) {
-        VerifyingKey own = key.verifyingKey();
-        int format = own.restrictsPredecessors() ? FORMAT : UNRESTRICTED_FORMAT;
-        return SignedJson.write(
-                new Stored(
-                        format, own.predecessors().stream().map(VerifyingKey::toBase64).toList()),
-                key);
+        List<String> predecessors =
+                key.verifyingKey().predecessors().stream().map(VerifyingKey::toBase64).toList();
+        return SignedJson.write(new Stored(predecessors), key);
     }
 }

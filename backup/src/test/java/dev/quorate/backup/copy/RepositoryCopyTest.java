@@ -30,6 +30,7 @@ import dev.quorate.backup.log.segment.Segments;
 import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.CrashingStore;
+import dev.quorate.backup.repository.EndorsementScan;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.Pruner;
@@ -548,7 +549,10 @@ class RepositoryCopyTest {
 
     @Test
     void copiesSuccessionSoThatNewKeyAloneIsEnoughInTheTarget() throws Exception {
-        var next = SigningKey.create().succeeding(List.of(source.key.verifyingKey()));
+        var scan = new EndorsementScan(CLUSTER, source.key.verifyingKey(), Optional.empty());
+        scan.add(source.store, source.backups.index());
+        var next =
+                SigningKey.create().replacing(List.of(source.key.verifyingKey()), scan.endorsed());
         source.backups.recordOwner(GoldenBackup.clusterManifest("uid"), next);
 
         var _ = copy(source.store, target, next);

@@ -103,18 +103,6 @@ class SuccessionsTest {
     }
 
     @Test
-    void takeoverInFormatOneCoversAllObjectsUntilTheNextRotation() throws Exception {
-        SigningKey second = SigningKey.create().succeeding(List.of(first.verifyingKey()));
-        recordOwner(second);
-        var before = stored.segments(stored.start(oldest.revision()), 2);
-        SigningKey third = takeOver(second);
-        stored.segments(before.getLast().end(), 2, first);
-
-        assertThat(lastRevision(trust(second))).isEqualTo(oldest.revision() + 40);
-        assertThat(lastRevision(trust(third))).isEqualTo(oldest.revision() + 20);
-    }
-
-    @Test
     void longListOfEndorsementsIsStoredInParts() throws Exception {
         DigestSet digests =
                 DigestSet.of(
@@ -191,7 +179,7 @@ class SuccessionsTest {
 
     @Test
     void secondOfTwoConcurrentTakeoversIsReported() throws Exception {
-        var late = SigningKey.create().succeeding(trust(first).andPredecessors());
+        var late = SigningKey.create().replacing(trust(first).andPredecessors(), DigestSet.EMPTY);
         var winner = takeOver(first);
 
         expectReported(first, late);
