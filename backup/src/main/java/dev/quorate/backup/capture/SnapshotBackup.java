@@ -341,7 +341,7 @@ public final class SnapshotBackup {
                         members,
                         caCertificates(),
                         clock.instant(),
-                        Optional.of(settings.get().token()));
+                        settings.get().token());
         attempt.lock().check();
         Optional<Unreadable> replaced = repository.recordOwner(manifest, attempt.signer());
         if (replaced.isPresent()) {

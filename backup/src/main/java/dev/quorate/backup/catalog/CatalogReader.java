@@ -281,7 +281,7 @@ public final class CatalogReader {
                         verifications(listed, read.manifest(), owner),
                         hold.effective(),
                         hasData(found, read.manifest()),
-                        isKeyCountAccepted(listed, read.manifest(), owner)),
+                        isAccepted(listed, read.manifest(), owner)),
                 hold.problem().map(why -> new Unreadable(holdKey(found.place()), why.text())));
     }
 
@@ -338,7 +338,7 @@ public final class CatalogReader {
                 .filter(verification -> verification.stored().equals(manifest.stored()));
     }
 
-    private boolean isKeyCountAccepted(
+    private boolean isAccepted(
             VerificationRecordNames names, Manifest manifest, SignatureStatus owner)
             throws IOException {
         if (names.acceptance().isEmpty()) {

@@ -9,7 +9,6 @@ import dev.quorate.manager.spec.value.MemberId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /// The content of `cluster.json`: the owner of the repository and the settings needed to re-create
 /// the cluster. It contains certificates and public keys, never private keys.
@@ -18,7 +17,7 @@ import java.util.Optional;
 /// @param lineage the lineage that new backups are added to
 /// @param spec the spec as YAML, without hooks
 /// @param caCertificates the `peer` and `client` CA certificates as PEM
-/// @param token has the version of the spec
+/// @param fencingToken has the version of the spec
 @Versioned(format = 1)
 public record ClusterManifest(
         String cluster,
@@ -28,7 +27,7 @@ public record ClusterManifest(
         List<Member> members,
         Map<String, String> caCertificates,
         Instant updatedAt,
-        Optional<FencingToken> token) {
+        FencingToken fencingToken) {
 
     public ClusterManifest {
         members = List.copyOf(members);
@@ -58,6 +57,6 @@ public record ClusterManifest(
                         members,
                         caCertificates,
                         other.updatedAt,
-                        token));
+                        fencingToken));
     }
 }

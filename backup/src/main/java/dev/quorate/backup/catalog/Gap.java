@@ -1,5 +1,7 @@
 package dev.quorate.backup.catalog;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.RevisionRange;
 import dev.quorate.backup.format.Versioned;
@@ -18,14 +20,14 @@ import java.util.Optional;
 @Versioned(format = 1)
 public record Gap(
         LineageId lineage,
-        long first,
-        long last,
+        @JsonProperty("firstRevision") long first,
+        @JsonProperty("lastRevision") long last,
         Kind kind,
         String reason,
         Instant recordedAt,
         Optional<Instant> acceptedAt) {
 
-    /// The cause of a fork. The names are part of the repository format.
+    /// The cause of a gap. The names are part of the repository format.
     public enum Kind {
         /// The changes were not archived, or are no longer in the store.
         LOST,

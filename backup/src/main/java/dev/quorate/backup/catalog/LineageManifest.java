@@ -16,14 +16,14 @@ import java.util.Optional;
 
 /// Records how a lineage started. It is written once, as `lineages/<lineage>.json`.
 ///
-/// @param incarnation also the cluster token of a managed cluster, hence its stored name
+/// @param incarnation also etcd's initial cluster token, if the cluster is managed
 /// @param clusterId etcd's cluster ID
 /// @param origin the parent lineage and fork revision; empty for a cluster that started empty
 /// @param fork present if the parent remains open for another writer or cluster
 @Versioned(format = 1, positive = "parent.forkRevision")
 public record LineageManifest(
         LineageId lineage,
-        @JsonProperty("token") Incarnation incarnation,
+        Incarnation incarnation,
         ClusterId clusterId,
         @JsonProperty("parent") Optional<LineageOrigin> origin,
         Instant openedAt,

@@ -40,7 +40,8 @@ import java.util.Optional;
 /// @param verifiedAt when the `checksum` and `structure` checks passed, before publication
 /// @param suspicions signs of data loss in the cluster; a suspect backup never displaces another in
 ///   retention
-/// @param token of the manager that took the backup; empty for a backup of an earlier release
+/// @param fencingToken of the manager that took the backup; empty until that manager has published
+///   its settings, and while they are unconfirmed
 @Versioned(
         format = 1,
         positive = {"revision", "raw.bytes", "stored.bytes"})
@@ -65,7 +66,7 @@ public record Manifest(
         Instant verifiedAt,
         List<Suspicion> suspicions,
         Keyspace keyspace,
-        Optional<FencingToken> token) {
+        Optional<FencingToken> fencingToken) {
 
     public Manifest {
         suspicions = List.copyOf(suspicions);

@@ -5,6 +5,7 @@ import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -30,7 +31,8 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
     private static final PrunedBackups NONE = new PrunedBackups(Instant.EPOCH, 0, Set.of());
 
     /// @param kept backup IDs, separated by spaces
-    record Stored(int format, LineageId lineage, Instant takenAt, long revision, String kept) {}
+    @Versioned(format = 1)
+    record Stored(LineageId lineage, Instant takenAt, long revision, String kept) {}
 
     public boolean contains(BackupId id) {
         return covers(id) && !kept.contains(id);
@@ -96,7 +98,7 @@ public record PrunedBackups(Instant takenAt, long revision, Set<BackupId> kept) 
                             .distinct()
                             .sorted()
                             .collect(Collectors.joining(" "));
-            var fields = new Stored(1, lineage, pruned.takenAt, pruned.revision, kept);
+            var fields = new Stored(lineage, pruned.takenAt, pruned.revision, kept);
             store.put(
                     layout.pruned(lineage),
                     ObjectSource.of(SignedJson.write(fields, key)),

@@ -20,7 +20,7 @@ public record RepositoryLayout(String cluster) {
     static final String DATA = "data.zst";
     static final String ENCRYPTED_DATA = "data.zst.age";
     public static final String HOLD = "hold.json";
-    public static final String KEY_COUNT = "keycount.json";
+    public static final String ACCEPTANCE = "acceptance.json";
 
     public ObjectKey clusterManifest() {
         return key("cluster.json");
@@ -144,7 +144,7 @@ public record RepositoryLayout(String cluster) {
     }
 
     public ObjectKey acceptance(Suspicion.Acceptance acceptance) {
-        return new ObjectKey(verifications(acceptance.lineage(), acceptance.id()) + KEY_COUNT);
+        return new ObjectKey(verifications(acceptance.lineage(), acceptance.id()) + ACCEPTANCE);
     }
 
     /// Returns the key of a drill record, which is stored alongside the verification records.

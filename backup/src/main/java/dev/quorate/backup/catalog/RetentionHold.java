@@ -7,6 +7,7 @@ import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.VerifyingKey;
@@ -26,7 +27,8 @@ public record RetentionHold(boolean effective, Optional<Problem> problem) {
     static final RetentionHold NONE = new RetentionHold(false, Optional.empty());
 
     /// The content of `hold.json`.
-    public record Stored(int format, String id, String reason, Optional<SplitBrain> splitBrain) {}
+    @Versioned(format = 1)
+    public record Stored(String id, String reason, Optional<SplitBrain> splitBrain) {}
 
     /// The writes that members accepted beyond the source of an in-place restore or a quorum
     /// recovery.

@@ -28,7 +28,7 @@ public record Suspicion(Cause cause, String message) {
     }
 
     /// Records that an operator has accepted the key count or the lost history of one backup. It is
-    /// stored as `keycount.json` with the backup's verification records.
+    /// stored as `acceptance.json` with the backup's verification records.
     ///
     /// @param stored the digest that ties this record to one data object
     @Versioned(format = 1)

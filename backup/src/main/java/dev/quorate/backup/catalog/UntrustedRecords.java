@@ -71,7 +71,7 @@ public record UntrustedRecords(
 
     private boolean matchesName(ObjectKey key, SignedJson json) {
         try {
-            if (key.text().endsWith("/" + RepositoryLayout.KEY_COUNT)) {
+            if (key.text().endsWith("/" + RepositoryLayout.ACCEPTANCE)) {
                 return layout.acceptance(json.as(Suspicion.Acceptance.class)).equals(key);
             }
             return layout.drillTime(key).isPresent()

@@ -29,7 +29,7 @@ final class VerificationRecordNames {
     private Optional<StoredObject> acceptance = Optional.empty();
 
     void add(StoredObject record) {
-        if (name(record).equals(RepositoryLayout.KEY_COUNT)) {
+        if (name(record).equals(RepositoryLayout.ACCEPTANCE)) {
             acceptance = Optional.of(record);
             return;
         }

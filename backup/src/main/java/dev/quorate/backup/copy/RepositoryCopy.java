@@ -391,7 +391,7 @@ public record RepositoryCopy(
     private static void record(CopyPass pass, ObjectKey key)
             throws IOException, InterruptedException {
         var layout = pass.layout;
-        if (key.text().endsWith("/" + RepositoryLayout.KEY_COUNT)) {
+        if (key.text().endsWith("/" + RepositoryLayout.ACCEPTANCE)) {
             acceptance(pass, key);
             return;
         }

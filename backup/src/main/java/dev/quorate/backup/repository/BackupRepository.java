@@ -666,10 +666,7 @@ public final class BackupRepository {
         writeHold(
                 manifest,
                 new RetentionHold.Stored(
-                        1,
-                        manifest.id().toString(),
-                        reason,
-                        splitBrain(manifest, key.verifyingKey())),
+                        manifest.id().toString(), reason, splitBrain(manifest, key.verifyingKey())),
                 key);
     }
 
@@ -699,8 +696,7 @@ public final class BackupRepository {
             throws IOException, InterruptedException {
         writeHold(
                 manifest,
-                new RetentionHold.Stored(
-                        1, manifest.id().toString(), reason, Optional.of(splitBrain)),
+                new RetentionHold.Stored(manifest.id().toString(), reason, Optional.of(splitBrain)),
                 key);
     }
 

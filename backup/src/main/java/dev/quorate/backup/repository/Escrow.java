@@ -16,6 +16,7 @@ import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.format.StoredInput;
 import dev.quorate.backup.format.UnreadableException;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
@@ -23,7 +24,6 @@ import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.VerifyingKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.Sha256;
-import dev.quorate.manager.host.fence.Claim;
 import dev.quorate.manager.host.fence.FencingToken;
 import dev.quorate.manager.host.ssh.HostKey;
 import dev.quorate.manager.host.ssh.SshConnection;
@@ -81,14 +81,14 @@ public final class Escrow {
     ///
     /// @param createdAt when the cluster was created
     /// @param sha256 the digest of `escrow.age`
+    @Versioned(format = 1)
     public record Position(
-            int format,
             long sequence,
             Instant createdAt,
             Instant writtenAt,
             String sha256,
             long bytes,
-            Optional<FencingToken> token) {
+            FencingToken fencingToken) {
         public Position {
             sha256 = new Sha256(sha256).hex();
         }
@@ -219,14 +219,7 @@ public final class Escrow {
         store.put(layout.escrow(), ObjectSource.of(bytes.toByteArray()), PutCondition.ALWAYS);
         var encrypted = sha256(bytes.toByteArray());
         var position =
-                new Position(
-                        1,
-                        sequence,
-                        record.createdAt(),
-                        now,
-                        encrypted,
-                        bytes.size(),
-                        Optional.of(token));
+                new Position(sequence, record.createdAt(), now, encrypted, bytes.size(), token);
         store.put(
                 layout.escrowSequence(),
                 ObjectSource.of(SignedJson.write(position, key)),
@@ -282,10 +275,7 @@ public final class Escrow {
         if (!position.createdAt().equals(createdAt)) {
             return false;
         }
-        if (position.token().isEmpty()) {
-            return own.claim().replaces(Claim.FIRST);
-        }
-        return FencingToken.ORDER.compare(own, position.token().get()) > 0;
+        return FencingToken.ORDER.compare(own, position.fencingToken()) > 0;
     }
 
     public boolean exists() throws IOException {

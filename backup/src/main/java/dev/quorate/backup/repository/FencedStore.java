@@ -110,7 +110,7 @@ public final class FencedStore implements BackupStore {
     private List<ObservedToken> readClaim() throws IOException {
         Optional<StoreClaims.Stored> claim = claims(key).read();
         lastRead = lastRead.filter(known -> known.claim().equals(claim));
-        return claim.map(stored -> ObservedToken.inStore(stored.token())).stream().toList();
+        return claim.map(stored -> ObservedToken.inStore(stored.fencingToken())).stream().toList();
     }
 
     /// Reads the signed settings. They count as current until `claim.json` is seen to change.

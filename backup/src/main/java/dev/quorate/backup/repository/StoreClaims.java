@@ -42,7 +42,7 @@ public record StoreClaims(
     /// @param uid the UID of the cluster
     /// @param spec as YAML, without hooks
     @Versioned(format = 1)
-    public record Stored(String uid, FencingToken token, String spec) {}
+    public record Stored(String uid, FencingToken fencingToken, String spec) {}
 
     private ObjectKey key() {
         return new RepositoryLayout(repository.cluster()).claim();
@@ -59,7 +59,7 @@ public record StoreClaims(
     }
 
     private boolean counts(Stored stored) {
-        return stored.uid().equals(uid) && plausible(stored.token());
+        return stored.uid().equals(uid) && plausible(stored.fencingToken());
     }
 
     private static boolean plausible(FencingToken token) {
@@ -74,11 +74,10 @@ public record StoreClaims(
 
     private Optional<Stored> newestSpec(ClusterManifest manifest) throws IOException {
         Optional<Stored> withLastBackup =
-                manifest.token()
-                        .map(token -> new Stored(manifest.uid(), token, manifest.spec()))
+                Optional.of(new Stored(manifest.uid(), manifest.fencingToken(), manifest.spec()))
                         .filter(this::counts);
         return Stream.concat(withLastBackup.stream(), read().stream())
-                .max(Comparator.comparing(Stored::token, FencingToken.ORDER));
+                .max(Comparator.comparing(Stored::fencingToken, FencingToken.ORDER));
     }
 
     /// The result of one read of both documents.
@@ -133,19 +132,19 @@ public record StoreClaims(
     }
 
     private static Optional<Version> version(Stored claim) {
-        if (!plausible(claim.token())) {
+        if (!plausible(claim.fencingToken())) {
             return Optional.empty();
         }
         return SpecReader.readPublished(claim.spec())
-                .map(spec -> new Version(claim.uid(), Optional.of(claim.token()), spec));
+                .map(spec -> new Version(claim.uid(), claim.fencingToken(), spec));
     }
 
     private static Optional<Version> version(ClusterManifest manifest) {
-        if (!manifest.token().stream().allMatch(StoreClaims::plausible)) {
+        if (!plausible(manifest.fencingToken())) {
             return Optional.empty();
         }
         return SpecReader.readPublished(manifest.spec())
-                .map(spec -> new Version(manifest.uid(), manifest.token(), spec));
+                .map(spec -> new Version(manifest.uid(), manifest.fencingToken(), spec));
     }
 
     private Version later(Version claim, Version manifest) {
@@ -153,11 +152,7 @@ public record StoreClaims(
             // A backup writes cluster.json first.
             return claim.uid().equals(uid) ? claim : manifest;
         }
-        boolean manifestIsLater =
-                manifest.token()
-                        .filter(token ->
-                                FencingToken.ORDER.compare(token, claim.token().orElseThrow()) > 0)
-                        .isPresent();
+        boolean manifestIsLater = FencingToken.ORDER.compare(manifest.token(), claim.token()) > 0;
         return manifestIsLater ? manifest : claim;
     }
 
@@ -170,7 +165,7 @@ public record StoreClaims(
                         || catalog.backups().stream()
                                 .anyMatch(backup ->
                                         backup.signatureStatus().isSignedBy(trusted)
-                                                && backup.manifest().token().isPresent());
+                                                && backup.manifest().fencingToken().isPresent());
         List<String> recipients =
                 catalog.latest(trusted)
                         .flatMap(backup -> backup.manifest().encryption())
@@ -187,7 +182,8 @@ public record StoreClaims(
         if (newest.isEmpty()) {
             return Optional.of(manifest.spec());
         }
-        return stored.filter(found -> found.token().settings().equals(newest.get().settings()))
+        return stored.filter(
+                        found -> found.fencingToken().settings().equals(newest.get().settings()))
                 .map(Stored::spec);
     }
 
@@ -204,7 +200,7 @@ public record StoreClaims(
                         .signed()
                         .newest()
                         .filter(version -> version.uid().equals(uid))
-                        .flatMap(Version::token);
+                        .map(Version::token);
         return Stream.concat(
                         ofSettings.stream(), newest(documents.claim().stream(), backups).stream())
                 .max(FencingToken.ORDER);
@@ -216,9 +212,9 @@ public record StoreClaims(
                         .filter(backup -> backup.signatureStatus().isSignedBy(trusted))
                         .map(Backup::manifest)
                         .filter(manifest -> manifest.clusterUid().equals(uid))
-                        .flatMap(manifest -> manifest.token().stream())
+                        .flatMap(manifest -> manifest.fencingToken().stream())
                         .filter(StoreClaims::plausible);
-        return Stream.concat(specs.map(Stored::token), ofBackups).max(FencingToken.ORDER);
+        return Stream.concat(specs.map(Stored::fencingToken), ofBackups).max(FencingToken.ORDER);
     }
 
     /// Writes `claim.json` unless it is current.

@@ -31,6 +31,7 @@ import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.CrashingStore;
 import dev.quorate.backup.repository.EndorsementScan;
+import dev.quorate.backup.repository.Escrow;
 import dev.quorate.backup.repository.GoldenBackup;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.backup.retention.Pruner;
@@ -47,6 +48,9 @@ import dev.quorate.backup.verify.HighWatermark;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.ContentDigest;
 import dev.quorate.io.DurableFiles;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.value.MemberId;
 import dev.quorate.manager.spec.value.StoreAddress;
 
@@ -190,7 +194,7 @@ class RepositoryCopyTest {
                         List.of(),
                         Map.of(),
                         NOON.plusSeconds(second),
-                        Optional.empty());
+                        new FencingToken(Claim.FIRST, SettingsVersion.NONE));
         plant(LAYOUT.clusterManifest(), SignedJson.write(manifest, source.key));
     }
 
@@ -199,19 +203,13 @@ class RepositoryCopyTest {
         var digest = ContentDigest.of(new ByteArrayInputStream(bytes));
         plant(LAYOUT.escrow(), bytes);
         var fields =
-                Map.of(
-                        "format",
-                        1,
-                        "sequence",
+                new Escrow.Position(
                         sequence,
-                        "createdAt",
-                        "" + NOON,
-                        "writtenAt",
-                        "" + NOON.plusSeconds(second),
-                        "sha256",
+                        NOON,
+                        NOON.plusSeconds(second),
                         digest.sha256(),
-                        "bytes",
-                        digest.bytes());
+                        digest.bytes(),
+                        new FencingToken(Claim.FIRST, SettingsVersion.NONE));
         plant(LAYOUT.escrowSequence(), SignedJson.write(fields, source.key));
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.quorate.backup.catalog.ArchiveMatch;
 import dev.quorate.backup.catalog.BranchChoice;
 import dev.quorate.backup.catalog.ClusterManifest;
 import dev.quorate.backup.catalog.DrillRecord;
@@ -12,9 +13,11 @@ import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.catalog.LineageManifest;
 import dev.quorate.backup.catalog.Manifest;
 import dev.quorate.backup.catalog.RetentionHold;
+import dev.quorate.backup.catalog.Suspicion;
 import dev.quorate.backup.catalog.VerificationRecord;
 import dev.quorate.backup.repository.ControlPlaneFiles;
 import dev.quorate.backup.repository.Escrow;
+import dev.quorate.backup.repository.StoreClaims;
 import dev.quorate.backup.repository.Successions;
 import dev.quorate.certs.SigningKey;
 
@@ -29,6 +32,11 @@ import java.util.regex.Pattern;
 class SignedDocumentsTest {
     private static final SigningKey KEY = SigningKey.create();
     private static final String SHA256 = "0123456789abcdef".repeat(4);
+    private static final String FENCING_TOKEN =
+            """
+            "fencingToken":{"claim":{"id":"0a0b0c","machine":"ops1","number":2},\
+            "settings":{"cas":"111111","id":"3fa9c0","number":7,"recipients":"222222"}}\
+            """;
 
     /// A field whose value is a string, a number or a boolean.
     private static final Pattern FIELD = Pattern.compile("\"(\\w+)\":(\"[^\"]*\"|[-\\w]+)");
@@ -40,7 +48,8 @@ class SignedDocumentsTest {
                 {"auth":{"enabled":true,"revision":3},"cluster":"prod","clusterId":"cdf818194e3a8c32",
                 "clusterUid":"uid-1","compactRevision":-1,"compression":"zstd",
                 "encryption":{"format":"age","keyCheck":"YWdl","recipients":["age1b","age1a"]},
-                "etcdVersion":"3.6.16","format":1,"hashKv":4000000000,"id":"20260102T120000.250Z-47",
+                "etcdVersion":"3.6.16",FENCING_TOKEN,"format":1,"hashKv":4000000000,
+                "id":"20260102T120000.250Z-47",
                 "keys":9,"keyspace":{"digest":"00000000000000a1:f000000000000001","disputed":false,
                 "writer":{"host":"ops1 (pid 7)","id":"0a0b0c0d"}},
                 "kind":"snapshot","lineage":"cdf818194e3a8c32-00ff",
@@ -53,7 +62,7 @@ class SignedDocumentsTest {
         CLUSTER(
                 ClusterManifest.class,
                 """
-                {"caCertificates":{"client":"A","peer":"B"},"cluster":"prod","format":1,
+                {"caCertificates":{"client":"A","peer":"B"},"cluster":"prod",FENCING_TOKEN,"format":1,
                 "lineage":"cdf818194e3a8c32-00ff",
                 "members":[{"id":"8e9e05c52164694d","name":"prod-1","peerUrls":["https://127.0.0.1:2380"]}],
                 "spec":"kind: EtcdCluster\\n","uid":"uid-1","updatedAt":"2026-01-02T12:00:00Z"}
@@ -61,15 +70,15 @@ class SignedDocumentsTest {
         FIRST_LINEAGE(
                 LineageManifest.class,
                 """
-                {"clusterId":"cdf818194e3a8c32","format":1,"lineage":"cdf818194e3a8c32-00ff",
-                "openedAt":"2026-01-02T12:00:00Z","token":"prod-00ff"}
+                {"clusterId":"cdf818194e3a8c32","format":1,"incarnation":"prod-00ff",
+                "lineage":"cdf818194e3a8c32-00ff","openedAt":"2026-01-02T12:00:00Z"}
                 """),
         LINEAGE(
                 LineageManifest.class,
                 """
-                {"clusterId":"cdf818194e3a8c32","format":1,"lineage":"cdf818194e3a8c32-00ff",
-                "openedAt":"2026-01-02T12:00:00Z",
-                "parent":{"cluster":"old","forkRevision":12,"lineage":"00000000000000ff-ab"},"token":"prod-00ff"}
+                {"clusterId":"cdf818194e3a8c32","format":1,"incarnation":"prod-00ff",
+                "lineage":"cdf818194e3a8c32-00ff","openedAt":"2026-01-02T12:00:00Z",
+                "parent":{"cluster":"old","forkRevision":12,"lineage":"00000000000000ff-ab"}}
                 """),
         CHOICE(
                 BranchChoice.class,
@@ -86,7 +95,7 @@ class SignedDocumentsTest {
         GAP(
                 Gap.class,
                 """
-                {"acceptedAt":"2026-01-03T12:00:00Z","first":5,"format":1,"kind":"LOST","last":8,
+                {"acceptedAt":"2026-01-03T12:00:00Z","firstRevision":5,"format":1,"kind":"LOST","lastRevision":8,
                 "lineage":"cdf818194e3a8c32-00ff","reason":"compacted","recordedAt":"2026-01-02T12:00:00Z"}
                 """),
         STRUCTURE(
@@ -115,6 +124,23 @@ class SignedDocumentsTest {
                 """
                 {"format":1,"id":"20260102T120000.250Z-47","reason":"audit"}
                 """),
+        CLAIM(
+                StoreClaims.Stored.class,
+                """
+                {FENCING_TOKEN,"format":1,"spec":"kind: EtcdCluster\\n","uid":"uid-1"}
+                """),
+        ACCEPTANCE(
+                Suspicion.Acceptance.class,
+                """
+                {"at":"2026-01-02T12:00:00Z","format":1,"id":"20260102T120000.250Z-47","keys":9,
+                "lineage":"cdf818194e3a8c32-00ff","stored":{"bytes":700,"sha256":"SHA256"},"user":"ops"}
+                """),
+        MATCH(
+                ArchiveMatch.class,
+                """
+                {"digest":"00000000000000a1:f000000000000001","format":1,"lineage":"cdf818194e3a8c32-00ff",
+                "revision":47,"writer":"0a0b0c0d"}
+                """),
         SUCCESSION(
                 Successions.Stored.class,
                 """
@@ -123,8 +149,8 @@ class SignedDocumentsTest {
         ESCROW(
                 Escrow.Position.class,
                 """
-                {"bytes":700,"createdAt":"2026-01-02T12:00:00Z","format":1,"sequence":4,"sha256":"SHA256",
-                "writtenAt":"2026-01-02T13:00:00.500Z"}
+                {"bytes":700,"createdAt":"2026-01-02T12:00:00Z",FENCING_TOKEN,"format":1,"sequence":4,
+                "sha256":"SHA256","writtenAt":"2026-01-02T13:00:00.500Z"}
                 """),
         KUBERNETES_DRILL(
                 DrillRecord.class,
@@ -150,7 +176,10 @@ class SignedDocumentsTest {
 
         Golden(Class<? extends Record> type, String json) {
             this.type = type;
-            this.json = json.replace("\n", "").replace("SHA256", SHA256);
+            this.json =
+                    json.replace("\n", "")
+                            .replace("SHA256", SHA256)
+                            .replace("FENCING_TOKEN", FENCING_TOKEN);
         }
 
         Record read(String text) throws DocumentException {
@@ -167,6 +196,15 @@ class SignedDocumentsTest {
                 .isTrue();
         assertThat(new String(written, UTF_8).replaceAll(",\"signature\":.*?}", ""))
                 .isEqualTo(golden.json);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rejectsANewerFormat(Golden golden) {
+        rejects(
+                golden,
+                golden.json.replace("\"format\":1", "\"format\":2"),
+                "written by a newer Quorate version");
     }
 
     @ParameterizedTest
@@ -205,7 +243,6 @@ class SignedDocumentsTest {
             delimiter = '|',
             textBlock =
                     """
-                    MANIFEST | "format":1 | "format":2 | written by a newer Quorate version
                     MANIFEST | "format":1 | "format":0 | format is 0, but must be at least 1
                     MANIFEST | "keys":9, | '' | keys is missing
                     MANIFEST | "name":"prod-2" | "x":1 | source.name is missing
@@ -220,7 +257,7 @@ class SignedDocumentsTest {
                     CLUSTER | "B" | null | ''
                     CLUSTER | "members":[ | "members":[null, | ''
                     LINEAGE | :12 | :0 | parent.forkRevision is 0, but must be at least 1
-                    GAP | "last":8 | "last":4 | invalid revision range 5 to 4
+                    GAP | "lastRevision":8 | "lastRevision":4 | invalid revision range 5 to 4
                     MISMATCH | corrupt | restored | ''
                     RESTORED | "restored" | "hashkv" | ''
                     RESTORED | "revision":50 | "revision":0 | evidence.revision is 0

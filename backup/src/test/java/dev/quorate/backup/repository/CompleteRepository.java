@@ -36,6 +36,9 @@ import dev.quorate.backup.verify.VerifyOptions;
 import dev.quorate.certs.ClusterPki;
 import dev.quorate.certs.SigningKey;
 import dev.quorate.io.DigestSet;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.codec.SpecReader;
 import dev.quorate.manager.spec.value.Incarnation;
@@ -236,7 +239,7 @@ final class CompleteRepository {
                                 List.of(),
                                 Map.of(),
                                 NOON,
-                                Optional.empty()),
+                                new FencingToken(Claim.FIRST, SettingsVersion.NONE)),
                         key);
         repository.openLineage(
                 new LineageManifest(

@@ -14,6 +14,9 @@ import dev.quorate.backup.snapshot.SnapshotVerdict;
 import dev.quorate.backup.snapshot.bolt.TrailerRule;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.value.MemberId;
 
 import java.io.IOException;
@@ -24,7 +27,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.zip.GZIPInputStream;
 
 /// Publishes snapshots from real etcd members the same way that a backup does.
@@ -94,6 +96,6 @@ public final class GoldenBackup {
                                 List.of("https://127.0.0.1:2380"))),
                 Map.of("peer", "PEM"),
                 NOON,
-                Optional.empty());
+                new FencingToken(Claim.FIRST, SettingsVersion.NONE));
     }
 }

@@ -23,6 +23,9 @@ import dev.quorate.manager.control.ClusterConnector;
 import dev.quorate.manager.control.ClusterReconciler;
 import dev.quorate.manager.control.ClusterRegistry;
 import dev.quorate.manager.etcd.WatchClient.AuthState;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.local.LocalClusterSpec;
 import dev.quorate.manager.spec.local.PortPair;
 import dev.quorate.manager.spec.value.EtcdVersion;
@@ -221,7 +224,7 @@ class LostClusterTest {
                         List.of(),
                         Map.of(),
                         Instant.EPOCH,
-                        Optional.empty());
+                        new FencingToken(Claim.FIRST, SettingsVersion.NONE));
         try (var opened = ClusterStore.open(Stores::open, cluster)) {
             opened.repository().recordOwner(manifest, cluster.pki().signer());
         }

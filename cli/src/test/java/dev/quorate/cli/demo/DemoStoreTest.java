@@ -14,6 +14,9 @@ import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.value.StoreAddress;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -24,7 +27,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /// The demo deletes only its own objects from a user's store.
 class DemoStoreTest {
@@ -56,7 +58,7 @@ class DemoStoreTest {
                                     List.of(),
                                     Map.of(),
                                     Instant.now(),
-                                    Optional.empty()),
+                                    new FencingToken(Claim.FIRST, SettingsVersion.NONE)),
                             SigningKey.create());
         }
     }

@@ -123,8 +123,8 @@ final class FormatsPage {
                             "`.%s`".formatted(field.getKey()),
                             "`%s`".formatted(field.getKey()));
             var inner = field.getValue();
-            if (field.getKey().equals("token") && inner.isObject()) {
-                // Several documents have a token, and one section describes it.
+            if (field.getKey().equals("fencingToken") && inner.isObject()) {
+                // Several documents have a fencing token, and one section describes it.
                 expectFields(name, section("claim.json"), "", inner);
                 continue;
             }

@@ -114,7 +114,8 @@ public final class ExistingBackups {
                             .claims(storedSigner(name).verifyingKey(), state.record().uid())
                             .newestSpec();
             if (newest.isEmpty()
-                    || (hasOwnSpec && state.claims().recorded().admits(newest.get().token()))) {
+                    || (hasOwnSpec
+                            && state.claims().recorded().admits(newest.get().fencingToken()))) {
                 return Optional.empty();
             }
             return InheritedBackups.readSigned(

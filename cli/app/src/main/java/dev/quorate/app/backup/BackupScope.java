@@ -423,7 +423,7 @@ public sealed class BackupScope implements AutoCloseable {
                 repository
                         .claims(requireSigner(), own.record().uid())
                         .read()
-                        .map(StoreClaims.Stored::token);
+                        .map(StoreClaims.Stored::fencingToken);
         return stored.isPresent()
                 && !own.state().claims().current().descendsFrom(stored.get().settings());
     }

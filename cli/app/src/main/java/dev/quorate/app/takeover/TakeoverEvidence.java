@@ -174,10 +174,10 @@ record TakeoverEvidence(
     /// outage, the manager has the higher claim, but the store still refuses its settings.
     Optional<StoreClaims.Stored> specAfter(ClaimRecord own) {
         return spec.filter(stored ->
-                !own.descendsFrom(stored.token().settings())
-                        && (FencingToken.ORDER.compare(stored.token(), own.token()) >= 0
-                                || (!own.admits(stored.token())
-                                        && isNewestInStore(stored.token()))));
+                !own.descendsFrom(stored.fencingToken().settings())
+                        && (FencingToken.ORDER.compare(stored.fencingToken(), own.token()) >= 0
+                                || (!own.admits(stored.fencingToken())
+                                        && isNewestInStore(stored.fencingToken()))));
     }
 
     private boolean isNewestInStore(FencingToken token) {

@@ -155,7 +155,7 @@ public record TakeoverPlan(
     /// brings the state up to its version, unless the CAs have changed too.
     private static ClaimRecord withStoredSpec(ClaimRecord own, TakeoverEvidence evidence) {
         return evidence.specAfter(own)
-                .map(stored -> stored.token().settings())
+                .map(stored -> stored.fencingToken().settings())
                 .filter(settings -> settings.cas().equals(own.settings().cas()))
                 .map(settings -> new ClaimRecord(own.claim(), List.of(settings), ""))
                 .orElse(own);

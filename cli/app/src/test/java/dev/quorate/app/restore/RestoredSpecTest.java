@@ -14,6 +14,9 @@ import dev.quorate.backup.format.SignatureStatus;
 import dev.quorate.backup.repository.BackupRepository;
 import dev.quorate.backup.repository.Stores;
 import dev.quorate.certs.SigningKey;
+import dev.quorate.manager.host.fence.Claim;
+import dev.quorate.manager.host.fence.FencingToken;
+import dev.quorate.manager.host.fence.SettingsVersion;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.ManagedSpec;
 import dev.quorate.manager.spec.codec.SpecDiff;
@@ -165,7 +168,7 @@ class RestoredSpecTest {
                                     List.of(),
                                     Map.of(),
                                     Instant.EPOCH,
-                                    Optional.empty()),
+                                    new FencingToken(Claim.FIRST, SettingsVersion.NONE)),
                             key);
         }
     }

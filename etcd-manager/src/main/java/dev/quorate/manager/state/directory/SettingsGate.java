@@ -440,11 +440,11 @@ public record SettingsGate(StoredClusterState state) {
             return false;
         }
         SignedSettings.Version version = signed.newest().get();
-        if (!version.uid().equals(state.record().uid()) || version.token().isEmpty()) {
+        if (!version.uid().equals(state.record().uid())) {
             // The configured store has had the same settings of the predecessor.
             return !configured;
         }
-        FencingToken token = version.token().get();
+        FencingToken token = version.token();
         return FencingToken.ORDER.compare(token, published.get()) < 0
                 && state.claims().recorded().descendsFrom(token.settings());
     }

@@ -21,11 +21,10 @@ public record SignedSettings(
             new SignedSettings(Optional.empty(), false, List.of());
 
     /// @param uid the UID of the cluster. That of a predecessor differs
-    /// @param token empty if the document has none
-    public record Version(String uid, Optional<FencingToken> token, ClusterSpec spec) {}
+    public record Version(String uid, FencingToken token, ClusterSpec spec) {}
 
     public Optional<FencingToken> token() {
-        return newest.flatMap(Version::token);
+        return newest.map(Version::token);
     }
 
     /// Returns what a spec would weaken. Unreadable settings may have had any retention.

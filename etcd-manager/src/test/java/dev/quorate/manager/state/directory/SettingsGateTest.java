@@ -321,13 +321,11 @@ class SettingsGateTest {
 
     private static SignedSettings signed(FencingToken token, ClusterSpec spec) {
         return new SignedSettings(
-                Optional.of(new SignedSettings.Version("uid", Optional.of(token), spec)),
-                false,
-                List.of());
+                Optional.of(new SignedSettings.Version("uid", token, spec)), false, List.of());
     }
 
     private static FencingToken token(SignedSettings store) {
-        return store.newest().orElseThrow().token().orElseThrow();
+        return store.newest().orElseThrow().token();
     }
 
     private static List<String> recipients(SettingsGate gate, SignedSettings store)

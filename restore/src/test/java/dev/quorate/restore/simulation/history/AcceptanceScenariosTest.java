@@ -174,7 +174,8 @@ class AcceptanceScenariosTest {
         world.prune(node, world.primary);
         assertThat(stored().backups().backups()).noneMatch(backup -> backup.manifest().suspect());
         try (var records = world.primary.list(HistoryWorld.CLUSTER + "/verifications/")) {
-            assertThat(records).noneMatch(object -> object.key().text().endsWith("keycount.json"));
+            assertThat(records)
+                    .noneMatch(object -> object.key().text().endsWith("acceptance.json"));
         }
     }
 
