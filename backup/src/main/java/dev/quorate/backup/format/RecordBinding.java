@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Function;
 
@@ -74,10 +75,9 @@ public final class RecordBinding {
                 throw new DocumentException("format is missing or not a number");
             }
             requireAtLeast(FORMAT, format, 1);
-            if (format.longValue() > versioned.format()) {
-                throw new DocumentException(
-                        "written by a newer Quorate version (format %s; this version supports up to %d)"
-                                .formatted(format, versioned.format()));
+            Optional<String> tooNew = whyTooNew(fields, type);
+            if (tooNew.isPresent()) {
+                throw new DocumentException(tooNew.get());
             }
         }
         try {
@@ -87,6 +87,17 @@ public final class RecordBinding {
         } catch (JacksonException invalid) {
             throw new DocumentException(describe(invalid, stored), invalid);
         }
+    }
+
+    /// Describes a format that is newer than that of a [Versioned] type.
+    static Optional<String> whyTooNew(Map<String, ?> fields, Class<? extends Record> type) {
+        int supported = type.getAnnotation(Versioned.class).format();
+        if (fields.get(FORMAT) instanceof Number format && format.longValue() > supported) {
+            return Optional.of(
+                    "written by a newer Quorate version (format %s; this version supports up to %d)"
+                            .formatted(format, supported));
+        }
+        return Optional.empty();
     }
 
     private static void compare(

@@ -1,5 +1,7 @@
 package dev.quorate.backup.format;
 
+import dev.quorate.ErrorCode;
+import dev.quorate.Remedy;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.ObjectKey;
 import dev.quorate.certs.SigningKey;
@@ -9,6 +11,7 @@ import dev.quorate.io.Sha256;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /// A stored JSON document and the status of its signature. The field `signature` is an Ed25519
@@ -72,6 +75,20 @@ public record SignedJson(
         var problem = signatureStatus.problem("the document", trusted);
         if (problem.isPresent()) {
             throw new DocumentException(problem.get().text());
+        }
+        return this;
+    }
+
+    /// Refuses a newer format of a [Versioned] type, for a caller that would otherwise take the
+    /// document for missing and replace it. Check the signer first, or anyone can stop the caller.
+    ///
+    /// @param name names the document in the error
+    public SignedJson requireSupported(Class<? extends Record> type, String name) {
+        Optional<String> tooNew = RecordBinding.whyTooNew(fields, type);
+        if (tooNew.isPresent()) {
+            throw ErrorCode.STATE_TOO_NEW.error(
+                    "cannot use %s: it was %s".formatted(name, tooNew.get()),
+                    Remedy.check("use the newer Quorate version"));
         }
         return this;
     }

@@ -108,7 +108,7 @@ public final class FencedStore implements BackupStore {
     }
 
     private List<ObservedToken> readClaim() throws IOException {
-        Optional<StoreClaims.Stored> claim = claims(key).read();
+        Optional<StoreClaims.Stored> claim = claims(key).readBeforeChange();
         lastRead = lastRead.filter(known -> known.claim().equals(claim));
         return claim.map(stored -> ObservedToken.inStore(stored.fencingToken())).stream().toList();
     }

@@ -58,6 +58,20 @@ public record StoreClaims(
         }
     }
 
+    /// Like [#read], for a manager that is about to change the repository.
+    ///
+    /// @throws OperatorException if a trusted key has signed a newer format, which may depose this
+    ///   manager
+    Optional<Stored> readBeforeChange() throws IOException {
+        try {
+            SignedJson json = SignedJson.readTrusted(store, key(), trusted);
+            Stored stored = json.requireSupported(Stored.class, key().text()).as(Stored.class);
+            return Optional.of(stored).filter(this::counts);
+        } catch (NoSuchFileException | DocumentException | UnreadableException _) {
+            return Optional.empty();
+        }
+    }
+
     private boolean counts(Stored stored) {
         return stored.uid().equals(uid) && plausible(stored.fencingToken());
     }

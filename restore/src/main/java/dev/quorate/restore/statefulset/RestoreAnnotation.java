@@ -3,6 +3,7 @@ package dev.quorate.restore.statefulset;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.format.DocumentException;
 import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.format.Versioned;
 import dev.quorate.manager.control.AdoptedCluster;
 import dev.quorate.manager.plan.model.PlanStep.Peer;
 import dev.quorate.manager.replace.DataReplacement;
@@ -29,6 +30,7 @@ import java.util.Optional;
 /// @param started whether the StatefulSet has been scaled up again
 /// @param finished whether the restore has been published
 /// @param peers the members, which a stopped StatefulSet no longer shows
+@Versioned(format = 1)
 public record RestoreAnnotation(
         Incarnation incarnation,
         String origin,
@@ -50,9 +52,12 @@ public record RestoreAnnotation(
                                     .path(KEY)
                                     .asString("{}")
                                     .getBytes(StandardCharsets.UTF_8));
-            return json.signatureStatus().isSignedBy(cluster.pki().signer().verifyingKey())
-                    ? Optional.of(json.as(RestoreAnnotation.class))
-                    : Optional.empty();
+            if (!json.signatureStatus().isSignedBy(cluster.pki().signer().verifyingKey())) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    json.requireSupported(RestoreAnnotation.class, "the annotation " + KEY)
+                            .as(RestoreAnnotation.class));
         } catch (DocumentException invalid) {
             LOG.debug("cannot read the annotation {}", KEY, invalid);
             return Optional.empty();
