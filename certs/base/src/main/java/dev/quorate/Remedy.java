@@ -47,12 +47,6 @@ public record Remedy(@JsonValue List<RemedyStep> steps) {
         return new Remedy(List.of(step));
     }
 
-    /// Reads the text that earlier versions have stored. Its lines are shown unchanged.
-    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-    static Remedy ofStoredText(String text) {
-        return text.lines().map(Remedy::check).collect(inOrder());
-    }
-
     /// Suggests something for which there is no command.
     ///
     /// @param sentence one line, in lowercase and without a final period

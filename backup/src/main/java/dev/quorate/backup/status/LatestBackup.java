@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /// @param tookMillis the time from selecting a member to uploading the manifest
 /// @param location the store address and the backup's folder
 /// @param store the store's ID
-/// @param options the command-line options that select the store; empty in an older record
+/// @param options the command-line options that select the store
 /// @param level the verification level when the backup was taken
 /// @param suspect whether a restore skips this backup by default
 /// @param before the last backup that is not suspect, if this one is
@@ -44,7 +44,7 @@ public record LatestBackup(
         long storedBytes,
         String location,
         String store,
-        Optional<List<String>> options,
+        List<String> options,
         String level,
         boolean suspect,
         Optional<LatestBackup> before,
@@ -56,6 +56,7 @@ public record LatestBackup(
 
     public LatestBackup {
 
+        options = List.copyOf(options);
         elsewhere = List.copyOf(elsewhere);
     }
 
@@ -87,7 +88,7 @@ public record LatestBackup(
                         manifest.stored().bytes(),
                         store + "/" + folder,
                         store.id(),
-                        Optional.of(store.arguments()),
+                        store.arguments(),
                         level.text(),
                         manifest.suspect(),
                         before,

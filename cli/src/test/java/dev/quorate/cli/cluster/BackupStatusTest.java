@@ -57,11 +57,11 @@ class BackupStatusTest {
                     """
                     {"format": 1, "id": "newest", "revision": 41, "takenAt": "%s",
                      "storedBytes": 4096, "location": "file:///store", "suspect": %s,
-                     "compactRevision": -1, "tookMillis": 0,
+                     "compactRevision": -1, "tookMillis": 0, "options": [],
                      "store": "file:///store", "level": "structure", "elsewhere": [],
                      "before": {"format": 1, "id": "good", "revision": 30, "takenAt": "%s",
                                 "storedBytes": 4096, "location": "file:///store",
-                                "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                                "compactRevision": -1, "tookMillis": 0, "options": [], "suspect": false,
                                 "store": "file:///store", "level": "structure", "elsewhere": []}}
                     """
                             .formatted(newest, suspect, good));

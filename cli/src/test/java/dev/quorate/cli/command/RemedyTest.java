@@ -576,7 +576,7 @@ class RemedyTest {
                 """
                 {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
                  "storedBytes": 4096, "location": "file:///store", "store": "file:///store",
-                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                 "compactRevision": -1, "tookMillis": 0, "options": [], "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """);
 
@@ -608,7 +608,7 @@ class RemedyTest {
                 {"format": 1, "id": "x", "revision": 41, "takenAt": "2026-03-01T11:00:00Z",
                  "storedBytes": 4096, "location": "file://%1$s/dev/snapshots/x/",
                  "store": "file://%1$s",
-                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                 "compactRevision": -1, "tookMillis": 0, "options": [], "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """
                         .formatted(stateRoot.store()));

@@ -91,9 +91,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
         // Silence is no bad news at an address that has never answered, so it is not confirmed.
         var once = new Probes(etcd.etcd(), Duration.ZERO);
         List<URI> removed =
-                known.removed().orElse(List.of()).stream()
-                        .map(old -> URI.create(old.endpoint()))
-                        .toList();
+                known.removed().stream().map(old -> URI.create(old.endpoint())).toList();
         for (var at : probe(once, untried, deadline)) {
             // An address that has never answered may lead to an unrelated etcd, but that has
             // another ID.
@@ -202,7 +200,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
                                         .map(member -> known(member, known))
                                         .toList(),
                                 former(known, view),
-                                Optional.of(removed(known, view)),
+                                removed(known, view),
                                 Optional.of(
                                         Math.max(
                                                 known.mostVoters().orElse(0),
@@ -233,7 +231,7 @@ public record ExternalObserver(Probes etcd, List<URI> seeds, InstantSource clock
     /// for another cluster, so it is forgotten unless it serves with this cluster's ID.
     private List<KnownMembers.Removed> removed(KnownMembers known, ClusterView view) {
         Instant now = clock.instant();
-        var removed = new ArrayList<>(known.removed().orElse(List.of()));
+        var removed = new ArrayList<>(known.removed());
         for (KnownMembers.Member old : known.members()) {
             if (old.endpoint().isPresent() && view.member(MemberId.parse(old.id())).isEmpty()) {
                 removed.add(

@@ -22,18 +22,19 @@ public record KnownMembers(
         long clusterId,
         List<Member> members,
         List<Former> former,
-        Optional<List<Removed>> removed,
+        List<Removed> removed,
         Optional<Integer> mostVoters) {
     static final int FORMAT = 1;
 
     public static final KnownMembers NONE =
             new KnownMembers(
-                    FORMAT, List.of(), 0, List.of(), List.of(), Optional.empty(), Optional.empty());
+                    FORMAT, List.of(), 0, List.of(), List.of(), List.of(), Optional.empty());
 
     public KnownMembers {
         seeds = List.copyOf(seeds);
         members = List.copyOf(members);
         former = List.copyOf(former);
+        removed = List.copyOf(removed);
     }
 
     /// The endpoint of a member that disappeared together with most others. Those may be the real
@@ -72,7 +73,7 @@ public record KnownMembers(
                 0,
                 List.of(),
                 former,
-                Optional.empty(),
+                List.of(),
                 Optional.empty());
     }
 

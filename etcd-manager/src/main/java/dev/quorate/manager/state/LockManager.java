@@ -98,7 +98,7 @@ public interface LockManager {
     ///   unavailable
     /// @param namespace the pid namespace
     /// @param yields whether it yields the lock to commands, as the daemon does
-    /// @param machine the host name; empty in the records of earlier versions
+    /// @param machine the host name
     record Holder(
             String command,
             long pid,
@@ -109,7 +109,7 @@ public interface LockManager {
             long epoch,
             Instant since,
             boolean released,
-            Optional<String> machine) {
+            String machine) {
         /// Describes this process.
         public static Holder self(String command, String user, boolean yields, long epoch) {
             long pid = ProcessHandle.current().pid();
@@ -123,7 +123,7 @@ public interface LockManager {
                     epoch,
                     Instant.now(),
                     false,
-                    Optional.of(thisMachine()));
+                    thisMachine());
         }
 
         /// Returns the host name of this machine, without a DNS lookup.
@@ -136,12 +136,12 @@ public interface LockManager {
         }
 
         public boolean onThisMachine() {
-            return machine.map(thisMachine()::equals).orElse(true);
+            return machine.equals(thisMachine());
         }
 
         /// Returns `pid 7`, or `pid 7 on HOST` for another machine.
         public String process() {
-            return "pid " + pid + (onThisMachine() ? "" : " on " + machine.orElseThrow());
+            return "pid " + pid + (onThisMachine() ? "" : " on " + machine);
         }
 
         public Holder asReleased() {

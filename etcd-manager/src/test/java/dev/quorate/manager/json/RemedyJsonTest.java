@@ -22,11 +22,4 @@ class RemedyJsonTest {
         assertThat(steps.at("/1/text").asString()).isEqualTo("quorate member replace c-1 -c c");
         assertThat(JsonFormat.mapper().treeToValue(steps, Remedy.class)).isEqualTo(remedy);
     }
-
-    @Test
-    void readsTheTextThatEarlierVersionsHaveStored() {
-        assertThat(JsonFormat.mapper().readValue("\"one\\ntwo\"", Remedy.class).lines())
-                .containsExactly("one", "two");
-        assertThat(JsonFormat.mapper().readValue("\"\"", Remedy.class)).isEqualTo(Remedy.NONE);
-    }
 }

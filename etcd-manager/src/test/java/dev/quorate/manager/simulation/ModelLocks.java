@@ -100,7 +100,7 @@ record ModelLocks(World world, SimulatedProcess program, ModelStateDirectory sta
                 epoch,
                 world.wall(),
                 false,
-                Optional.empty());
+                Holder.thisMachine());
     }
 
     @Override

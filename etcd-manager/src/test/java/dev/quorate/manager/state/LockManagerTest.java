@@ -87,7 +87,7 @@ class LockManagerTest {
                                 epoch,
                                 beat,
                                 false,
-                                Optional.empty()));
+                                Holder.thisMachine()));
         Files.setLastModifiedTime(file(epoch), FileTime.from(beat));
     }
 

@@ -474,7 +474,7 @@ class NodesTest {
                                 7,
                                 members,
                                 former,
-                                Optional.empty(),
+                                List.of(),
                                 Optional.empty()));
     }
 }

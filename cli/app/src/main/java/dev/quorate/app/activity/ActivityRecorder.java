@@ -110,12 +110,12 @@ public final class ActivityRecorder implements ChangeListener {
             double creates = pair.version() == 1 ? 1 : 0;
             var count =
                     change.deletion()
-                            ? new Count(0, 1, 0)
+                            ? new Count(0, 1, 0, 0)
                             : new Count(
                                     1,
                                     0,
                                     (double) pair.key().length + pair.value().length,
-                                    Optional.of(creates));
+                                    creates);
             prefixes.merge(fits ? prefix : OTHER_KEYS, count, Count::plus);
         } catch (IOException e) {
             LOG.debug("cannot decode revision {} of {}", change.revision(), state.name(), e);

@@ -83,7 +83,7 @@ public record KeyUsage(
     private static Rate rate(PrefixWrites writes, String prefix) {
         var count =
                 writes.prefixes()
-                        .getOrDefault(prefix, new PrefixWrites.Count(0, 0, 0))
+                        .getOrDefault(prefix, new PrefixWrites.Count(0, 0, 0, 0))
                         .times(60 / writes.seconds());
         return new Rate(count.puts(), count.deletes(), count.bytes());
     }

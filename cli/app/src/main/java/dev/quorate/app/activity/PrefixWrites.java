@@ -23,16 +23,12 @@ record PrefixWrites(int format, Instant at, double seconds, Map<String, Count> p
     private static final int PREFIXES_MAX = 200;
 
     /// @param bytes the size of the keys and values that were put
-    /// @param creates the puts of new keys; absent in the files of earlier versions
-    record Count(double puts, double deletes, double bytes, Optional<Double> creates) {
-        Count(double puts, double deletes, double bytes) {
-            this(puts, deletes, bytes, Optional.empty());
-        }
-
+    /// @param creates the puts of new keys
+    record Count(double puts, double deletes, double bytes, double creates) {
         /// Estimates the bytes that compaction will not free. A deleted key counts with the average
         /// size.
         double growth() {
-            return puts == 0 ? 0 : Math.max(0, creates.orElse(0.0) - deletes) * bytes / puts;
+            return puts == 0 ? 0 : Math.max(0, creates - deletes) * bytes / puts;
         }
 
         Count plus(Count other) {
@@ -40,15 +36,11 @@ record PrefixWrites(int format, Instant at, double seconds, Map<String, Count> p
                     puts + other.puts,
                     deletes + other.deletes,
                     bytes + other.bytes,
-                    Optional.of(creates.orElse(0.0) + other.creates.orElse(0.0)));
+                    creates + other.creates);
         }
 
         Count times(double factor) {
-            return new Count(
-                    puts * factor,
-                    deletes * factor,
-                    bytes * factor,
-                    creates.map(count -> count * factor));
+            return new Count(puts * factor, deletes * factor, bytes * factor, creates * factor);
         }
     }
 

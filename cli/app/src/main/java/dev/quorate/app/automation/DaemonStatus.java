@@ -28,7 +28,7 @@ public record DaemonStatus(
     /// The process of an active daemon.
     public record Instance(String machine, long pid) {
         static Instance of(Holder holder) {
-            return new Instance(holder.machine().orElseGet(Holder::thisMachine), holder.pid());
+            return new Instance(holder.machine(), holder.pid());
         }
 
         public String label() {

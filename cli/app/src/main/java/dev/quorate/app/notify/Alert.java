@@ -93,7 +93,7 @@ public record Alert(
         return Condition.Severity.valueOf(label("severity").toUpperCase(Locale.ROOT));
     }
 
-    /// Identifies the incident. The test alert and those of earlier versions have none.
+    /// Identifies the incident. The test alert has none.
     String groupKey() {
         return labels.containsKey(INCIDENT) ? cluster() + "/" + label(INCIDENT) : fingerprint();
     }

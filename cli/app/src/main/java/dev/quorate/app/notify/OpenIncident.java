@@ -53,20 +53,6 @@ record OpenIncident(List<Alert> alerts, List<Finding> findings) {
         }
     }
 
-    /// Continues an alert that an earlier version has sent.
-    static OpenIncident of(Alert alert) {
-        String reason = alert.label("condition");
-        return new OpenIncident(
-                List.of(alert),
-                List.of(
-                        new Finding(
-                                reason,
-                                alert.label("subject"),
-                                reason,
-                                alert.severity(),
-                                Optional.empty())));
-    }
-
     String cluster() {
         return alerts.getFirst().cluster();
     }

@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -41,12 +40,7 @@ public final class Outbox {
     private boolean unsaved;
 
     /// @param pending the notifications that the receiver has not accepted, oldest first
-    /// @param incidents empty in the files of earlier versions, which have only `firing`
-    record OutboxFile(
-            int format,
-            List<Alert> firing,
-            List<Alert> pending,
-            Optional<List<OpenIncident>> incidents) {}
+    record OutboxFile(int format, List<Alert> pending, List<OpenIncident> incidents) {}
 
     public Outbox(Path stateDirectory, Channel channel) {
         this.channel = channel;
@@ -59,12 +53,7 @@ public final class Outbox {
         try {
             file.read()
                     .ifPresent(stored -> {
-                        open.addAll(
-                                stored.incidents()
-                                        .orElseGet(() ->
-                                                stored.firing().stream()
-                                                        .map(OpenIncident::of)
-                                                        .toList()));
+                        open.addAll(stored.incidents());
                         pending.addAll(stored.pending());
                     });
         } catch (IOException lost) {
@@ -231,8 +220,7 @@ public final class Outbox {
     /// queue stays in memory until a write works.
     private void save() {
         try {
-            file.createDirectory()
-                    .write(new OutboxFile(1, firing(), pending, Optional.of(incidents.open())));
+            file.createDirectory().write(new OutboxFile(1, pending, incidents.open()));
             unsaved = false;
         } catch (IOException failed) {
             if (!unsaved) {

@@ -358,12 +358,7 @@ public final class RestoreFacts implements SnapshotHistorySearch {
                                 "; another store has backups (last snapshot %s): use%s"
                                         .formatted(
                                                 Text.time(last.takenAt()),
-                                                ShellText.arguments(
-                                                        last.options()
-                                                                .orElse(
-                                                                        List.of(
-                                                                                "--store",
-                                                                                last.store())))))
+                                                ShellText.arguments(last.options())))
                         .orElse("");
     }
 

@@ -360,9 +360,9 @@ class PerformanceRecorderTest {
         var counts =
                 Map.of(
                         "/registry/events/",
-                        new PrefixWrites.Count(500, 100, 500_000, Optional.of(500.0)),
+                        new PrefixWrites.Count(500, 100, 500_000, 500),
                         "/registry/leases/",
-                        new PrefixWrites.Count(9000, 0, 9_000_000));
+                        new PrefixWrites.Count(9000, 0, 9_000_000, 0));
         PrefixWrites.file(cluster.state())
                 .write(PrefixWrites.NONE.plus(counts, Duration.ofMinutes(1), now));
 

@@ -62,7 +62,7 @@ class ClusterStoreTest {
                 {"format": 1, "id": "20260102T030405.678Z-41", "revision": 41,
                  "takenAt": "2026-01-02T03:04:05.678Z", "storedBytes": 4096,
                  "location": "file://%1$s/dev/snapshots/x/", "store": "file://%1$s",
-                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                 "compactRevision": -1, "tookMillis": 0, "options": [], "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """
                         .formatted(store));

@@ -62,7 +62,7 @@ class LastBackupTest {
                 """
                 {"format": 1, "id": "%s", "revision": 40, "takenAt": "%s", "storedBytes": 4096,
                  "location": "%s/dev/", "store": "%s",
-                 "compactRevision": -1, "tookMillis": 0, "suspect": false,
+                 "compactRevision": -1, "tookMillis": 0, "options": [], "suspect": false,
                  "level": "structure", "elsewhere": []}
                 """
                         .formatted(BACKUP, BACKUP.takenAt(), store, store.id()));

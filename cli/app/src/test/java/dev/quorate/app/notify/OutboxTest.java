@@ -207,23 +207,4 @@ class OutboxTest {
             return files.findFirst().orElseThrow();
         }
     }
-
-    @Test
-    void resolvesTheAlertsOfAnEarlierVersionUnderTheirOwnLabels() throws Exception {
-        update(outbox(), "dev", "a");
-        Files.writeString(
-                file(),
-                """
-                {"format": 1, "pending": [], "firing": [{"startsAt": "2026-01-01T11:00:00Z", "annotations": {},
-                 "labels": {"cluster": "dev", "condition": "MemberUnhealthy", "subject": "a", "severity": "degraded"}}]}
-                """);
-        Outbox outbox = outbox();
-
-        update(outbox, "dev", "a");
-        update(outbox, "dev");
-
-        assertThat(outbox.notifications()).hasSize(1);
-        assertThat(outbox.notifications().getFirst().getFirst().status()).isEqualTo("resolved");
-        assertThat(outbox.notifications().getFirst().getFirst().labels()).hasSize(4);
-    }
 }

@@ -47,7 +47,7 @@ class RiskConditionsTest {
                             .resolve("last-backup.json"),
 """
 {"format": 1, "id": "last", "revision": %d, "compactRevision": %d,
- "compactedBy": "%s", "takenAt": "%s", "tookMillis": 0, "storedBytes": 1,
+ "compactedBy": "%s", "takenAt": "%s", "tookMillis": 0, "options": [], "storedBytes": 1,
  "location": "file:///store", "store": "file:///store",
  "level": "structure", "suspect": false, "elsewhere": []}
 """

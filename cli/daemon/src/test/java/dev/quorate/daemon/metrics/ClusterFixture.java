@@ -106,7 +106,7 @@ record ClusterFixture(StoredClusterState state, ManagedSpec spec) {
                 state.directory().resolve("records").resolve("last-backup.json"),
                 """
                 {"format": 1, "id": "x", "revision": 41, "compactRevision": 12,
-                 "takenAt": "2026-03-01T11:00:00Z", "tookMillis": 1500, "storedBytes": 4096,
+                 "takenAt": "2026-03-01T11:00:00Z", "tookMillis": 1500, "options": [], "storedBytes": 4096,
                  "location": "file:///store", "suspect": false,
                  "store": "file:///store", "level": "structure", "elsewhere": []}
                 """);

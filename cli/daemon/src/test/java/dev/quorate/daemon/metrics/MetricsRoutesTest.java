@@ -305,7 +305,7 @@ class MetricsRoutesTest {
                 """
                 {"format": 1, "id": "y", "revision": 50, "takenAt": "2026-03-01T11:55:00Z",
                  "storedBytes": 10, "location": "file:///store", "suspect": true, "before": %s,
-                 "compactRevision": 12, "tookMillis": 0,
+                 "compactRevision": 12, "tookMillis": 0, "options": [],
                  "store": "file:///store", "level": "structure", "elsewhere": []}
                 """
                         .formatted(Files.readString(record)));
