@@ -78,7 +78,7 @@ record MemberReplacementPolicy(PlanContext context) {
                             ROLLED_BACK,
                             DOWN,
                             UNRESPONSIVE,
-                            IDENTITY_MISMATCH,
+                            RECORD_MISMATCH,
                             UNSTARTED,
                             LEARNING ->
                             rules.dataLost();

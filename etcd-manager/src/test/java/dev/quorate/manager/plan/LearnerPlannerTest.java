@@ -291,7 +291,7 @@ class LearnerPlannerTest {
         var started = startedByHand(withUnexpectedLearner(""), Shape.INDEX);
 
         assertThat(
-                        started.withCondition(9, Kind.IDENTITY_MISMATCH, Duration.ofDays(1))
+                        started.withCondition(9, Kind.RECORD_MISMATCH, Duration.ofDays(1))
                                 .refusal()
                                 .code())
                 .isEqualTo(ErrorCode.STRAY_LEARNER);

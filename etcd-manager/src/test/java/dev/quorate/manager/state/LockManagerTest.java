@@ -165,7 +165,7 @@ class LockManagerTest {
     /// After Ctrl-Z, the process still exists but no longer refreshes its request.
     @Test
     void ignoresClaimOfSuspendedProcess() throws IOException {
-        var claim = directory.resolve("operation.claim.json");
+        var claim = directory.resolve("operation.yield.json");
         leave(1, ProcessHandle.current().pid(), startOfThisProcess(), Instant.now());
         Files.move(file(1), claim);
         assertThat(locks.waiter(Role.OPERATION)).isPresent();

@@ -114,7 +114,7 @@ class ServerRepairIT {
                                             "ls /var/lib/etcd/prod/quarantine-*; ls"
                                                     + " /var/lib/quorate-etcd/prod/guard")
                                     .out(),
-                    files -> files.contains("member") && !files.contains("identity.json"));
+                    files -> files.contains("member") && !files.contains("member.json"));
             assertThat(
                             fleet.host(3)
                                     .run("pgrep -x etcd; find /etc/systemd -name 'quorate-etcd*'")

@@ -244,7 +244,7 @@ class SshHostIT extends HostContract {
 
     @Test
     void hangingInspectionIsUnknownAndNotSilent() throws Exception {
-        var record = "/var/lib/quorate-etcd/prod/guard/identity.json";
+        var record = "/var/lib/quorate-etcd/prod/guard/member.json";
         var _ = facts();
         server.succeed("mkdir -p $(dirname %1$s); mkfifo %1$s".formatted(record));
         // The script's dd does not wait for a FIFO. This one does, like any read of a hung disk.
@@ -460,7 +460,7 @@ chmod +x /usr/local/bin/stat
         ssh.stop(host(), TIMEOUT);
         var first = DATA + "/quarantine-20260101T000000Z-first";
         server.succeed(
-                "mkdir %1$s; cp /var/lib/quorate-etcd/prod/guard/identity.json %1$s/quorate.json; mv %2$s/member %1$s"
+                "mkdir %1$s; cp /var/lib/quorate-etcd/prod/guard/member.json %1$s/quorate.json; mv %2$s/member %1$s"
                         .formatted(first, DATA));
 
         assertThat(ssh.quarantine(host(), "second").orElseThrow().text()).isEqualTo(first);

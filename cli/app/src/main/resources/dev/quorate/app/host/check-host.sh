@@ -72,7 +72,7 @@ facts() {
     for name; do
         timeout 3 getent ahosts "$name" | while read -r address _; do echo "resolved:$name $address"; done
     done
-    record=/var/lib/quorate-etcd/$cluster/guard/identity.json
+    record=/var/lib/quorate-etcd/$cluster/guard/member.json
     [ ! -e "$record" ] || echo "owner $(read_start "$record" | sed -n 's/^  "clusterUid": "\(.*\)",$/\1/p')"
     if [ "$role" = target ]; then
         # The listener of an interrupted check may still be running.

@@ -50,7 +50,7 @@ public record ServerLayout(String cluster) {
     }
 
     String record() {
-        return guard() + "/identity.json";
+        return guard() + "/member.json";
     }
 
     GuardScript.Paths guardPaths(HostSpec host) {

@@ -33,7 +33,7 @@ public record MemberCondition(Kind kind, Duration duration) {
         /// The process is running but does not serve requests.
         UNRESPONSIVE,
         /// The host's contents do not belong to this member, or the spec has no host for it.
-        IDENTITY_MISMATCH,
+        RECORD_MISMATCH,
         UNSTARTED,
         /// A learner that responds.
         LEARNING
@@ -97,7 +97,7 @@ public record MemberCondition(Kind kind, Duration duration) {
             case UNKNOWN ->
                     Optional.of(
                             seen.host().map(HostView::reachable).orElse(true)
-                                    ? Kind.IDENTITY_MISMATCH
+                                    ? Kind.RECORD_MISMATCH
                                     : Kind.HOST_INSPECTION_FAILED);
         };
     }

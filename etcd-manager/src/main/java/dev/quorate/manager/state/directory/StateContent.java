@@ -31,7 +31,7 @@ record StateContent(Map<String, String> values, Map<String, Map<String, Entry>> 
 
     /// Matches locks and this machine's caches among the records.
     private static final Pattern NOT_COPIED =
-            Pattern.compile(".*\\.(lock|claim)(\\..*)?|segments|verified-segment");
+            Pattern.compile(".*\\.(lock|yield)(\\..*)?|segments|verified-segment");
 
     /// @param content the target of a symbolic link, or the bytes of a file in base64
     record Entry(boolean link, String content) {

@@ -265,8 +265,8 @@ final class LeaseLocks {
             if (waiter(role).isEmpty()) {
                 var request =
                         new Guard.Holds(
-                                key(role) + ".claim",
-                                signed(key(role) + ".claim", Holder.self(what, user, false, 0)));
+                                key(role) + ".yield",
+                                signed(key(role) + ".yield", Holder.self(what, user, false, 0)));
                 create(request.key(), request.value(), List.of(), List.of(), List.of())
                         .ifPresent(_ -> yieldRequests.put(role, request));
             }
@@ -280,7 +280,7 @@ final class LeaseLocks {
 
         @Override
         public Optional<Holder> waiter(Role role) {
-            return read(key(role) + ".claim");
+            return read(key(role) + ".yield");
         }
 
         @Override

@@ -179,7 +179,7 @@ public record FileLockManager(Path directory, EpochSource past) implements Yield
     }
 
     private static String yieldRequestFile(Role role) {
-        return role.name().toLowerCase(Locale.ROOT) + ".claim.json";
+        return role.name().toLowerCase(Locale.ROOT) + ".yield.json";
     }
 
     private Path file(Role role, long epoch) {

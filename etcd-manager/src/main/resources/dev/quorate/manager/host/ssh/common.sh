@@ -13,7 +13,7 @@ unit_file=/etc/systemd/system/$unit
 enabled=/etc/systemd/system/multi-user.target.wants/$unit
 config=/etc/quorate-etcd/$cluster
 state=/var/lib/quorate-etcd/$cluster
-record=$state/guard/identity.json
+record=$state/guard/member.json
 staged=$data/.staged-$cluster
 token_link=$state/claim.$cluster_uid
 
