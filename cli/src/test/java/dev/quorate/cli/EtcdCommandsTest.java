@@ -79,7 +79,7 @@ public class EtcdCommandsTest {
         assertThat(installed.err()).contains("Copying from");
         assertThat(listed.exit()).isZero();
         assertThat(listed.out()).contains("VERSION", "3.6.16", "imported", "yes");
-        assertThat(document.out()).contains("\"pinned\" : \"YES\"", "\"sha256\"");
+        assertThat(document.out()).contains("\"pinned\" : \"yes\"", "\"sha256\"");
     }
 
     @Test

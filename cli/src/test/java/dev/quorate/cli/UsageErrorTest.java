@@ -198,7 +198,7 @@ class UsageErrorTest {
         assertThat(document(result.out()))
                 .containsEntry("kind", "Error")
                 .containsEntry("code", "NO_SUCH_CLUSTER")
-                .containsEntry("exit", 5)
+                .containsEntry("exitCode", 5)
                 .hasEntrySatisfying(
                         "remedy",
                         steps ->
@@ -254,7 +254,7 @@ class UsageErrorTest {
         assertThat(document(result.out()))
                 .containsEntry("kind", "Error")
                 .containsEntry("code", "USAGE")
-                .containsEntry("exit", 2)
+                .containsEntry("exitCode", 2)
                 .containsKeys("message", "remedy", "details");
     }
 

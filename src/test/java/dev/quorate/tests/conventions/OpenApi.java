@@ -24,6 +24,7 @@ import dev.quorate.app.jobs.ScheduleService;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
 
+import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -219,9 +220,7 @@ final class OpenApi {
             var arguments = container.getActualTypeArguments();
             var element = schema(arguments[arguments.length - 1]);
             if (container.getRawType() == Optional.class) {
-                var nullable = object();
-                nullable.putArray("anyOf").add(element).add(type("null"));
-                return nullable;
+                return nullable(element);
             }
             return container.getRawType() == Map.class
                     ? type("object").set("additionalProperties", element)
@@ -274,12 +273,22 @@ final class OpenApi {
                         Optional.ofNullable(accessor.getAnnotation(JsonProperty.class))
                                 .map(JsonProperty::value)
                                 .orElse(component.getName());
-                properties.set(field, schema(component.getGenericType()));
+                ObjectNode schema = schema(component.getGenericType());
+                JsonSerialize custom = accessor.getAnnotation(JsonSerialize.class);
+                boolean nullIfEmpty =
+                        custom != null && custom.using() == ResultJson.NullIfEmpty.class;
+                properties.set(field, nullIfEmpty ? nullable(schema) : schema);
                 if (!accessor.isAnnotationPresent(JsonInclude.class)) {
                     required.add(field);
                 }
             }
         }
+    }
+
+    private static ObjectNode nullable(ObjectNode schema) {
+        var nullable = object();
+        nullable.putArray("anyOf").add(schema).add(type("null"));
+        return nullable;
     }
 
     private static ObjectNode type(String name) {

@@ -22,7 +22,7 @@ class CorruptionScenariosTest {
 
             story.deployment.pass(45);
 
-            assertThat(story.expect("HEALTHY").path("members").findValuesAsString("name"))
+            assertThat(story.expect("healthy").path("members").findValuesAsString("name"))
                     .containsExactly("prod-1", "prod-3", "prod-4");
         });
     }
@@ -36,7 +36,7 @@ class CorruptionScenariosTest {
             assertThat(story.deployment.home().resolve("clusters/prod/scratch")).isEmptyDirectory();
 
             story.run("member replace prod-2 --yes").expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -63,7 +63,7 @@ class CorruptionScenariosTest {
 
             story.run("member replace prod-2 --yes").expect(0);
             story.deployment.pass(5);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 

@@ -121,7 +121,8 @@ class CreationScenariosTest {
         JsonNode result = run(withKit + " -o json").expect(0).json();
 
         assertThat(result.path("cluster").asString()).isEqualTo("prod");
-        assertThat(RecoveryKit.read(kit).fingerprint()).isEqualTo(result.path("signer").asString());
+        assertThat(RecoveryKit.read(kit).fingerprint())
+                .isEqualTo(result.path("signerFingerprint").asString());
         assertThat(result.at("/backup/verification/level").asString()).isEqualTo("hashkv");
         assertThat(backups()).isEqualTo(1);
     }

@@ -77,7 +77,7 @@ class KitReadingScenariosTest {
                     .doesNotContain("--identity");
 
             run(story, "dr recover-quorum", kit).expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
             assertNotStored(story, kit);
         });
     }

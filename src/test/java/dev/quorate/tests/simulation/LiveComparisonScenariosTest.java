@@ -105,7 +105,7 @@ class LiveComparisonScenariosTest {
 
             assertThat(Files.readString(record)).isEqualTo(before);
             assertThat(story.run("backup list -o json").out()).isEqualTo(backups);
-            story.expect("HEALTHY");
+            story.expect("healthy");
 
             String overridden =
                     story.run(RESTORE + " --override different-data --reason known")

@@ -154,7 +154,7 @@ class ManagerScenariosTest {
             Files.writeString(forged, "forged");
 
             String id = story.run("backup now -o json").json().path("id").asString();
-            story.expect("CRITICAL", "UnknownSuccessor");
+            story.expect("critical", "UnknownSuccessor");
             story.run("backup hold " + id).expect(0);
             story.run("backup release " + id).expect(6);
             story.deployment.wipe(1, false);
@@ -162,7 +162,7 @@ class ManagerScenariosTest {
 
             story.run("cluster take-over" + ManagerDay.GO_BACK).expect(0);
             story.run("backup release " + id).expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -256,7 +256,7 @@ class ManagerScenariosTest {
 
             assertThat(state.specFile()).hasContent(spec);
             story.backUp();
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -329,7 +329,7 @@ class ManagerScenariosTest {
             try (var _ = story.deployment.unmountStore()) {
                 assertThat(story.run("certs rotate-ca start").expect(6).err())
                         .contains("--override outdated-escrow");
-                story.expect("HEALTHY");
+                story.expect("healthy");
 
                 story.run("certs rotate-ca start --override outdated-escrow --reason leak")
                         .expect(0);

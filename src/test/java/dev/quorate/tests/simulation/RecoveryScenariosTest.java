@@ -45,7 +45,7 @@ class RecoveryScenariosTest {
                                     .path("held")
                                     .asBoolean())
                     .isTrue();
-            story.expect("HEALTHY");
+            story.expect("healthy");
             Site.HOSTS.forEach(host -> story.deployment.wipe(host, true));
             story.run("restore undo").expect(0);
             assertThat(story.keys()).containsAll(before);
@@ -77,7 +77,7 @@ class RecoveryScenariosTest {
             story.deployment.restoreToolLosesKey = false;
             assertThat(
                             RemedyJson.text(
-                                    story.expect("DEGRADED", "LifecycleIncomplete").path("next")))
+                                    story.expect("degraded", "LifecycleIncomplete").path("next")))
                     .startsWith("quorate restore undo");
             story.run(restore).expect(13);
             story.run("restore undo").expect(0);
@@ -199,7 +199,7 @@ class RecoveryScenariosTest {
             story.run(restore + " --override unreachable-hosts --reason off").expect(0);
             boot.run();
 
-            story.expect("DEGRADED", "LifecycleIncomplete");
+            story.expect("degraded", "LifecycleIncomplete");
             story.day.recover();
             assertThat(story.deployment.hasData(3)).isFalse();
         });
@@ -275,7 +275,7 @@ class RecoveryScenariosTest {
             assertThat(story.run("cluster apply").expect(6).err()).contains("cluster scale 5");
             story.run(story.backUp()).expect(0);
 
-            assertThat(story.expect("HEALTHY").path("members").findValuesAsString("version"))
+            assertThat(story.expect("healthy").path("members").findValuesAsString("version"))
                     .hasSize(5)
                     .containsOnly("3.7.3");
         });
@@ -308,7 +308,7 @@ class RecoveryScenariosTest {
 
             story.day.recover();
 
-            assertThat(story.expect("HEALTHY").path("members").findValuesAsString("version"))
+            assertThat(story.expect("healthy").path("members").findValuesAsString("version"))
                     .containsOnly("3.7.3");
         });
     }
@@ -437,7 +437,8 @@ class RecoveryScenariosTest {
             }
             Instant began = story.deployment.site.now();
 
-            JsonNode seconds = story.run(command + " -o json").expect(0).json().path("seconds");
+            JsonNode seconds =
+                    story.run(command + " -o json").expect(0).json().path("phaseSeconds");
 
             double whole = Duration.between(began, story.deployment.site.now()).toMillis() / 1000.0;
             double sum =

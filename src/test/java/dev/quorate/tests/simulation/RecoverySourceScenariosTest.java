@@ -166,7 +166,7 @@ class RecoverySourceScenariosTest {
                     .containsSubsequence(
                             "Type the cluster name", "has quorum", "Nothing was changed");
 
-            story.expect("HEALTHY");
+            story.expect("healthy");
             assertThat(story.deployment.home().resolve("clusters/prod/scratch")).isEmptyDirectory();
         });
     }

@@ -73,7 +73,7 @@ class RejectionScenariosTest {
             story.run("certs renew --all").expect(3);
             fault.strike(story.deployment, _ -> false);
             story.run(restore).expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 

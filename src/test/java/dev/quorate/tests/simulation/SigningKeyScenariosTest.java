@@ -130,7 +130,7 @@ class SigningKeyScenariosTest {
             story.deployment.pass(40);
 
             assertThat(backups(story)).contains(earlier).doesNotContain(suspect);
-            story.expect("HEALTHY");
+            story.expect("healthy");
             verify(story, "");
             elsewhere(story, "--latest", fingerprint(story)).expect(0);
             elsewhere(story, "--to-backup " + suspect, oldKey).expect(0);
@@ -229,7 +229,7 @@ class SigningKeyScenariosTest {
             }
             story.deployment.pass(30);
 
-            story.expect("HEALTHY");
+            story.expect("healthy");
             verify(story, "");
             assertThat(story.run("backup status -o json").json().required("gaps")).isEmpty();
             elsewhere(story, "--to-backup " + earlier, fingerprint(story)).expect(0);

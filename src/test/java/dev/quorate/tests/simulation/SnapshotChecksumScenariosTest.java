@@ -102,7 +102,7 @@ class SnapshotChecksumScenariosTest {
 
             Files.delete(snapshot);
             assertThat(story.run(restore).expect(0).err()).contains("were not compared");
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 }

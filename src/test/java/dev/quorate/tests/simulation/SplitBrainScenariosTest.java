@@ -39,7 +39,7 @@ class SplitBrainScenariosTest {
         Story.play(story -> {
             PartitionDay day = split(story);
             day.heal();
-            story.expect("DEGRADED", "LifecycleIncomplete");
+            story.expect("degraded", "LifecycleIncomplete");
 
             String backup =
                     story.run("cluster apply")
@@ -47,13 +47,13 @@ class SplitBrainScenariosTest {
                             .err()
                             .replaceAll("(?s).*saved\\s+in\\s+backup\\s+(\\S+).*", "$1");
 
-            story.expect("CRITICAL", "SplitBrain");
+            story.expect("critical", "SplitBrain");
             assertThat(day.verify()).isNotEmpty().doesNotContainAnyElementsOf(story.keys());
             story.run("member quarantine purge h1 0").expectRefusal(6, "split brain");
             story.run("backup hold %s --reason audit".formatted(backup)).expect(0);
             story.run("backup release " + backup).expectRefusal(6, "split brain");
             story.run("backup accept-loss --dry-run").expect(0);
-            story.expect("CRITICAL", "SplitBrain");
+            story.expect("critical", "SplitBrain");
             // An interrupted key restore names its point like this.
             JsonNode saved = story.run("backup show %s -o json".formatted(backup)).json();
             story.run(
@@ -64,7 +64,7 @@ class SplitBrainScenariosTest {
                     .expect(0);
 
             story.run("backup accept-loss").expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
             story.run("member quarantine purge h1 0 --dry-run").expect(0);
             story.run("backup release " + backup).expect(0);
         });
@@ -83,7 +83,7 @@ class SplitBrainScenariosTest {
             assertThat(day.verify()).isNotEmpty();
             story.run("backup accept-loss").expect(0);
             day.loseManager();
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -96,12 +96,12 @@ class SplitBrainScenariosTest {
                 assertThat(story.run("cluster apply").expect(3).err())
                         .containsIgnoringWhitespaces("not saved yet");
                 assertThat(story.deployment.serving()).containsExactly(3, 4, 5);
-                story.expect("CRITICAL", "SplitBrain");
+                story.expect("critical", "SplitBrain");
                 story.run("member quarantine purge h1 0").expectRefusal(6, "split brain");
             }
 
             day.loseManager();
-            story.expect("DEGRADED", "OldDataUnexamined");
+            story.expect("degraded", "OldDataUnexamined");
             story.deployment.manager.startDaemon();
             day.followAdvice();
             assertThat(day.verify()).isNotEmpty();
@@ -194,7 +194,7 @@ class SplitBrainScenariosTest {
             boot.run();
 
             assertThat(story.run("cluster apply").expect(0).err()).contains("no further writes");
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -212,11 +212,11 @@ class SplitBrainScenariosTest {
 
             story.run("cluster apply").expect(3);
 
-            assertThat(story.expect("CRITICAL", "SplitBrain", "OldDataUnexamined").toString())
+            assertThat(story.expect("critical", "SplitBrain", "OldDataUnexamined").toString())
                     .contains("Input/output error");
             assertThat(day.verify()).isNotEmpty();
             story.run("backup accept-loss").expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 

@@ -47,15 +47,15 @@ class StatusScenariosTest {
     @Test
     void newClusterWithoutDaemonIsHealthyUntilTwoBackupsAreMissing() throws IOException {
         Story.play(story -> {
-            assertThat(story.expect("HEALTHY").findValuesAsString("reason"))
+            assertThat(story.expect("healthy").findValuesAsString("reason"))
                     .containsExactly("DaemonNotRunning");
             story.deployment.application.close();
             story.deployment.site.pass(Duration.ofHours(1));
-            story.expect("HEALTHY");
+            story.expect("healthy");
 
             story.deployment.site.pass(Duration.ofMinutes(80));
 
-            story.expect("DEGRADED", "BackupOverdue");
+            story.expect("degraded", "BackupOverdue");
             story.day.recover();
         });
     }
@@ -66,7 +66,7 @@ class StatusScenariosTest {
             story.deployment.authEnabled = true;
 
             story.run("backup now").expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -74,11 +74,11 @@ class StatusScenariosTest {
     void deniedBackupsAreDegraded() throws IOException {
         Story.play(story -> {
             story.adopt();
-            story.expect("HEALTHY");
+            story.expect("healthy");
 
             story.deployment.authEnabled = true;
 
-            assertThat(RemedyJson.text(story.expect("DEGRADED", "BackupsDenied").path("next")))
+            assertThat(RemedyJson.text(story.expect("degraded", "BackupsDenied").path("next")))
                     .contains("external.auth");
         });
     }
@@ -89,12 +89,12 @@ class StatusScenariosTest {
             story.deployment.manager.startDaemon();
             try (var _ = story.deployment.unmountStore()) {
                 story.deployment.pass(60);
-                story.expect("HEALTHY");
+                story.expect("healthy");
                 story.deployment.pass(90);
-                story.expect("DEGRADED", "ArchiveStalled", "StoreUnreachable");
+                story.expect("degraded", "ArchiveStalled", "StoreUnreachable");
             }
             story.deployment.pass(30);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -108,7 +108,7 @@ class StatusScenariosTest {
             Directories.delete(story.deployment.store().resolve("prod"));
             story.deployment.pass(150);
 
-            story.expect("DEGRADED", "StoreUnreachable");
+            story.expect("degraded", "StoreUnreachable");
         });
     }
 
@@ -122,7 +122,7 @@ class StatusScenariosTest {
             rollBack.run();
             story.deployment.pass(40);
             story.run("backup now");
-            String lineage = story.expect("DEGRADED", "NewLineage").path("lineage").asString();
+            String lineage = story.expect("degraded", "NewLineage").path("lineage").asString();
             Path folder = story.deployment.store().resolve("prod");
             Directories.delete(folder);
             Files.createDirectory(folder);
@@ -143,7 +143,7 @@ class StatusScenariosTest {
             story.deployment.starved = true;
             var _ = story.deployment.site.cutFromManager(2);
 
-            story.expect("UNKNOWN", "ManagerStarved");
+            story.expect("unknown", "ManagerStarved");
         });
     }
 
@@ -183,11 +183,11 @@ class StatusScenariosTest {
             story.deployment.manager.startDaemon();
             story.deployment.manager.daemon().orElseThrow().freeze(Duration.ofMinutes(5));
             story.deployment.pass(20);
-            assertThat(story.expect("HEALTHY").toString()).contains("is not responding");
+            assertThat(story.expect("healthy").toString()).contains("is not responding");
 
             story.deployment.pass(150);
 
-            story.expect("DEGRADED", "ArchiveStalled");
+            story.expect("degraded", "ArchiveStalled");
         });
     }
 
@@ -201,7 +201,7 @@ class StatusScenariosTest {
             story.deployment.manager.killDaemon();
             story.run("backup accept-loss").expect(0);
 
-            story.expect("DEGRADED", "NoRestorePoint", "DaemonStopped");
+            story.expect("degraded", "NoRestorePoint", "DaemonStopped");
             story.day.recover();
         });
     }
@@ -215,7 +215,7 @@ class StatusScenariosTest {
             Directories.delete(story.deployment.store().resolve("prod/snapshots"));
             story.deployment.pass(15);
 
-            story.expect("CRITICAL", "BackupsMissing");
+            story.expect("critical", "BackupsMissing");
 
             story.run("cluster pause --reason audit").expect(0);
             story.deployment.wipe(2, false);
@@ -234,7 +234,7 @@ class StatusScenariosTest {
 
             story.run(restore).expect(0);
 
-            story.expect("DEGRADED", "NoRestorePoint");
+            story.expect("degraded", "NoRestorePoint");
         });
     }
 
@@ -245,18 +245,18 @@ class StatusScenariosTest {
             story.deployment.manager.startDaemon();
             Runnable rollBack = story.deployment.site.takeDiskImages();
             story.deployment.pass(15);
-            long before = story.expect("HEALTHY").path("revision").asLong();
+            long before = story.expect("healthy").path("revision").asLong();
             story.deployment.manager.killDaemon();
 
             rollBack.run();
             story.deployment.pass(40);
 
-            assertThat(story.expect("DEGRADED", "DaemonStopped").path("revision").asLong())
+            assertThat(story.expect("degraded", "DaemonStopped").path("revision").asLong())
                     .isGreaterThan(before);
             story.deployment.manager.startDaemon();
-            story.expect("DEGRADED", "NewLineage");
+            story.expect("degraded", "NewLineage");
             story.run("backup accept-loss").expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -274,9 +274,9 @@ class StatusScenariosTest {
 
             story.deployment.manager.startDaemon();
 
-            story.expect("DEGRADED", "ContinuityUnverified");
+            story.expect("degraded", "ContinuityUnverified");
             story.run("backup accept-loss").expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -290,7 +290,7 @@ class StatusScenariosTest {
 
             assertThat(
                             RemedyJson.text(
-                                    story.expect("DEGRADED", "BackupOverdue")
+                                    story.expect("degraded", "BackupOverdue")
                                             .at("/conditions/0/remedy")))
                     .contains("quorate backup schedule resume snapshot -c prod");
         });
@@ -307,9 +307,9 @@ class StatusScenariosTest {
             rollBack.run();
             story.deployment.pass(4);
 
-            story.expect("CRITICAL", "HistoryLost");
+            story.expect("critical", "HistoryLost");
             story.run("backup now");
-            assertThat(RemedyJson.text(story.expect("CRITICAL", "HistoryLost").path("next")))
+            assertThat(RemedyJson.text(story.expect("critical", "HistoryLost").path("next")))
                     .contains("accept-loss");
         });
     }
@@ -324,7 +324,7 @@ class StatusScenariosTest {
             assertThat(
                             RemedyJson.text(
                                     story.expect(
-                                                    "DEGRADED",
+                                                    "degraded",
                                                     "MemberUnhealthy",
                                                     "NoFailureTolerance")
                                             .path("next")))
@@ -332,7 +332,7 @@ class StatusScenariosTest {
             assertThat(story.run("member replace prod-2").expect(6).err()).contains("is adopted");
             story.deployment.site.kill(3);
             story.deployment.pass(4);
-            story.expect("CRITICAL", "QuorumLost", "MemberUnhealthy");
+            story.expect("critical", "QuorumLost", "MemberUnhealthy");
         });
     }
 
@@ -342,7 +342,7 @@ class StatusScenariosTest {
             story.run("cluster apply -f " + story.spec(stored -> inZones(stored, "aaabc")))
                     .expect(0);
 
-            story.expect("DEGRADED", "ZoneMajority");
+            story.expect("degraded", "ZoneMajority");
             story.day.recover();
             assertThat(story.deployment.serving()).hasSize(3).contains(4, 5);
         });
@@ -354,7 +354,7 @@ class StatusScenariosTest {
             story.run("cluster apply -f " + story.spec(stored -> inZones(stored, "aabbb")))
                     .expect(0);
 
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -362,9 +362,9 @@ class StatusScenariosTest {
     void starvedManagerSaysSoAndReportsNoOutage() throws IOException {
         Story.play(story -> {
             try (var _ = story.deployment.starveManager()) {
-                story.expect("UNKNOWN", "ManagerStarved");
+                story.expect("unknown", "ManagerStarved");
             }
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 
@@ -375,7 +375,7 @@ class StatusScenariosTest {
             story.deployment.site.kill(2);
 
             try (var _ = story.deployment.starveManager()) {
-                story.expect("UNKNOWN", "Unreachable", "MemberUnhealthy");
+                story.expect("unknown", "Unreachable", "MemberUnhealthy");
             }
         });
     }
@@ -436,7 +436,7 @@ class StatusScenariosTest {
             story.run("member maintenance prod-2 --for 1h").expect(0);
             story.run("member stop prod-2").expect(0);
 
-            JsonNode status = story.expect("DEGRADED", "MemberUnhealthy", "NoFailureTolerance");
+            JsonNode status = story.expect("degraded", "MemberUnhealthy", "NoFailureTolerance");
 
             assertThat(status.path("conditions").findValuesAsString("reason"))
                     .contains("RepairPaused", "MemberInMaintenance");
@@ -500,7 +500,7 @@ class StatusScenariosTest {
         Story.play(story -> {
             story.run("member remove prod-3").expect(3);
 
-            assertThat(RemedyJson.text(story.expect("DEGRADED", "MembersMissing").path("next")))
+            assertThat(RemedyJson.text(story.expect("degraded", "MembersMissing").path("next")))
                     .contains("cluster scale 3");
         });
     }
@@ -540,7 +540,7 @@ class StatusScenariosTest {
     @Test
     void backupStatusFailsForAGapAfterTheLastRestorePoint() throws IOException {
         Story.play(story -> {
-            var lineage = new LineageId(story.expect("HEALTHY").path("lineage").asString());
+            var lineage = new LineageId(story.expect("healthy").path("lineage").asString());
             SigningKey key =
                     ClusterPki.open(story.deployment.home().resolve("clusters/prod/pki")).signer();
             try (var store = Stores.open(new StoreAddress.Directory(story.deployment.store()))) {

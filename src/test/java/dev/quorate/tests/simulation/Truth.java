@@ -28,7 +28,7 @@ record Truth(
     private static final long UNARCHIVED_WRITES_MAX = 250;
 
     private static final Pattern HEALTHY =
-            Pattern.compile("Status +HEALTHY|\"health\" ?: ?\"HEALTHY");
+            Pattern.compile("Status +HEALTHY|\"health\" ?: ?\"healthy");
     private static final Pattern OUTAGE =
             Pattern.compile("quorum is lost|no member is responding|(reads|writes) fail");
 

@@ -112,7 +112,7 @@ class UnknownSuccessorScenariosTest {
 
             assertThat(story.run(command).err()).contains("an unknown key");
 
-            story.expect("CRITICAL", "UnknownSuccessor");
+            story.expect("critical", "UnknownSuccessor");
         });
     }
 

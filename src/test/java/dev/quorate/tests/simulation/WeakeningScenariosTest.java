@@ -42,7 +42,7 @@ class WeakeningScenariosTest {
             assertThat(isEncrypted(story.run("backup now -o json").expect(3))).isTrue();
             story.run(PRUNE).expectRefusal(6, "200d -> 14d", "quorate cluster apply -c prod");
             assertThat(story.run(PRUNE + " --dry-run").expect(6).toString()).contains("remove");
-            assertThat(story.expect("DEGRADED", "SettingsUnconfirmed").toString())
+            assertThat(story.expect("degraded", "SettingsUnconfirmed").toString())
                     .contains("backups stay encrypted for age1");
             assertThat(claimFile(story)).content().contains("200d");
 
@@ -56,7 +56,7 @@ class WeakeningScenariosTest {
 
             assertThat(isEncrypted(story.run("backup now -o json").expect(0))).isFalse();
             story.run(PRUNE).expect(0);
-            story.expect("HEALTHY");
+            story.expect("healthy");
         });
     }
 

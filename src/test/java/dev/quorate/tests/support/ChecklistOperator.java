@@ -49,8 +49,8 @@ public final class ChecklistOperator {
                 quorate.run("doctor", "-c", "prod", "-o", "json").json().required("checklist");
         for (JsonNode item : checklist) {
             String verdict = item.path("verdict").asString();
-            assertThat(verdict).isIn("OK", "NOTE");
-            if (verdict.equals("NOTE")) {
+            assertThat(verdict).isIn("ok", "note");
+            if (verdict.equals("note")) {
                 notes.put(
                         item.path("check").asString(),
                         item.path("remedy").findValuesAsString("text"));

@@ -229,7 +229,7 @@ public final class RecordingWriter implements AutoCloseable {
     private static Optional<Endpoint> serving(CreatedCluster cluster)
             throws IOException, InterruptedException {
         return CreatedCluster.members(cluster.status())
-                .filter(member -> member.path("state").asString().equals("HEALTHY"))
+                .filter(member -> member.path("state").asString().equals("healthy"))
                 .map(CreatedCluster::endpoint)
                 .findFirst();
     }

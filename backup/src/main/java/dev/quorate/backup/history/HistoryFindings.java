@@ -1,5 +1,7 @@
 package dev.quorate.backup.history;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.backup.catalog.Backup;
 import dev.quorate.backup.catalog.Gap;
 import dev.quorate.backup.format.LineageId;
@@ -58,7 +60,12 @@ public record HistoryFindings(
     }
 
     /// Archived revisions that a snapshot has contradicted.
-    public record Mismatch(LineageId lineage, long first, long last, String reason, Instant at) {
+    public record Mismatch(
+            LineageId lineage,
+            @JsonProperty("firstRevision") long first,
+            @JsonProperty("lastRevision") long last,
+            String reason,
+            Instant at) {
         public static Mismatch of(Gap gap) {
             return new Mismatch(
                     gap.lineage(), gap.first(), gap.last(), gap.reason(), gap.recordedAt());

@@ -14,7 +14,7 @@ public record ErrorResult(
         String kind,
         StableCode code,
         String reason,
-        int exit,
+        int exitCode,
         String message,
         String unchanged,
         Remedy remedy,

@@ -57,12 +57,14 @@ record ArchiveView(Terminal terminal, Format format, Instant now) {
     private void print(ArchiveService.Archiver archiver) {
         var state =
                 archiver.running()
-                        ? archiver.state()
+                        ? archiver.state().replace('_', ' ')
                                 + archiver.currentAsOf()
                                         .map(at -> ", current as of " + ago(at))
                                         .orElse("")
                         : "not running (last state %s: %s)"
-                                .formatted(ago(archiver.reportedAt()), archiver.state());
+                                .formatted(
+                                        ago(archiver.reportedAt()),
+                                        archiver.state().replace('_', ' '));
         field("Archiver", state + archiver.problem().map(why -> "; " + why).orElse(""));
         if (archiver.running() && archiver.usersChanged()) {
             field("Auth", "users or roles changed; the next snapshot will include the change");

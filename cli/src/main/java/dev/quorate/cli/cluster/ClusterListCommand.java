@@ -42,9 +42,9 @@ public final class ClusterListCommand extends BaseCommand {
         for (var cluster : clusters.items()) {
             table.row(
                     cluster.name(),
-                    cluster.health(),
+                    cluster.status(),
                     cluster.members().map(Object::toString).orElse(""),
-                    cluster.version().orElse(""),
+                    cluster.etcdVersion().orElse(cluster.readable() ? "unknown" : ""),
                     cluster.revision().map(Object::toString).orElse(""));
         }
         terminal().data(table, "No clusters found.");

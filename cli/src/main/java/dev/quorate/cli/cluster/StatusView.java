@@ -160,7 +160,8 @@ record StatusView(ClusterStatus status, boolean wide, boolean color) {
             screen.add(
                     Rank.BACKGROUND,
                     "Certs",
-                    "earliest expiry " + status.certs().earliestExpiry().orElse("unknown"));
+                    "earliest expiry "
+                            + status.certs().earliestExpiry().map(Text::time).orElse("unknown"));
         }
     }
 

@@ -116,9 +116,7 @@ public final class MemberTable {
                 host(member),
                 cell(member.clientUrl().map(url -> url.replaceFirst("^https?://", ""))),
                 cell(member.knownRole()),
-                member.state() == MemberStatus.State.CRASHED
-                        ? "down"
-                        : member.state().name().toLowerCase(Locale.ROOT),
+                member.state().name().toLowerCase(Locale.ROOT),
                 cell(member.version()),
                 cell(member.dbSize().map(Text::size)),
                 cell(member.lag()),

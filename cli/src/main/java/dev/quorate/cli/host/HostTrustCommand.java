@@ -1,5 +1,6 @@
 package dev.quorate.cli.host;
 
+import dev.quorate.app.ResultJson.Items;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.host.Servers;
 import dev.quorate.cli.command.AfterOutputException;
@@ -70,7 +71,8 @@ public final class HostTrustCommand extends ChangeCommand {
         HostKeyPrompt.table(items)
                 .forEach(output.format.document() ? terminal::note : terminal::data);
         HostKeyPrompt.Answer answer = prompt.recordPending(items);
-        terminal.print(answer.items(), output.format, _ -> terminal.data(answer.summary()));
+        terminal.print(
+                new Items<>(answer.items()), output.format, _ -> terminal.data(answer.summary()));
         var unreachable = HostTrust.unreachable(items);
         if (unreachable.isPresent()) {
             throw new AfterOutputException(unreachable.get());

@@ -61,7 +61,7 @@ class DoctorCommandTest {
         var result = new Shell(stateRoot).run("doctor", "-o", "json");
 
         assertThat(result.exit()).isEqualTo(4);
-        assertThat(result.out()).contains("not a directory", "\"verdict\" : \"FAILED\"");
+        assertThat(result.out()).contains("not a directory", "\"verdict\" : \"failed\"");
     }
 
     @Test

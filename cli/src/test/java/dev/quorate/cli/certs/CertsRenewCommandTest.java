@@ -80,7 +80,7 @@ class CertsRenewCommandTest {
                     .contains(
                             "renew the certificates of dev-1",
                             "renew Quorate's client certificate",
-                            "\"result\" : \"done\"");
+                            "\"message\" : \"done\"");
             assertThat(serial(files.server().read())).isNotEqualTo(before);
             assertThat(shell.run("certs", "status", "-c", "dev").exit()).isZero();
         }
@@ -106,7 +106,7 @@ class CertsRenewCommandTest {
                 .contains(
                         "\"kind\" : \"renew\"",
                         "\"user\" : \"" + Caller.of(shell.environment().variables()).user(),
-                        "\"closed\" : true");
+                        "\"outcome\" : \"done\"");
     }
 
     @Test
@@ -196,7 +196,8 @@ class CertsRenewCommandTest {
                             .apply(cluster, planned, new Caller("ann"), ProgressListener.NONE);
 
             assertThat(result.verified()).isFalse();
-            assertThat(result.steps().getFirst().result()).contains("cannot be inspected");
+            assertThat(result.steps().getFirst().problem().orElseThrow())
+                    .contains("cannot be inspected");
         }
         assertThat(serial(files.server().read())).isEqualTo(before);
     }

@@ -164,9 +164,9 @@ class ClusterStatusCommandTest {
     @Test
     void silentMembersAreUnreachableAndNoReasonForAChange() throws IOException {
         disconnect(2);
-        var status = expectVerdict("DEGRADED", 3, "MemberUnhealthy");
+        var status = expectVerdict("degraded", 3, "MemberUnhealthy");
         assertThat(status.path("members").findValuesAsString("state"))
-                .containsExactly("HEALTHY", "UNREACHABLE", "UNREACHABLE");
+                .containsExactly("healthy", "unreachable", "unreachable");
         assertThat(RemedyJson.text(status.path("next")).lines())
                 .hasSize(1)
                 .allMatch(line -> line.startsWith("quorate member logs "));
@@ -185,7 +185,7 @@ class ClusterStatusCommandTest {
                 process.onExit().join();
             }
         }
-        expectVerdict("CRITICAL", 4, "QuorumLost");
+        expectVerdict("critical", 4, "QuorumLost");
     }
 
     @Test
@@ -194,7 +194,7 @@ class ClusterStatusCommandTest {
             cluster.state().write(cluster.record().in(State.DESTROYING));
         }
 
-        var status = expectVerdict("DEGRADED", 3, "LifecycleIncomplete");
+        var status = expectVerdict("degraded", 3, "LifecycleIncomplete");
 
         assertThat(RemedyJson.text(status.path("next")))
                 .startsWith("quorate cluster destroy -c " + NAME);
@@ -202,7 +202,7 @@ class ClusterStatusCommandTest {
 
     @Test
     void jsonHasTheDocumentedFields() {
-        var status = expectVerdict("HEALTHY", 0, "DaemonNotRunning");
+        var status = expectVerdict("healthy", 0, "DaemonNotRunning");
 
         assertThat(status.propertyNames())
                 .containsExactly(
@@ -215,9 +215,9 @@ class ClusterStatusCommandTest {
                         "conditions",
                         "incidents",
                         "quorum",
-                        "leader",
+                        "leaderId",
                         "revision",
-                        "confirmed",
+                        "membershipConfirmed",
                         "members",
                         "performance",
                         "backup",

@@ -70,7 +70,7 @@ class CertsCommandsTest {
             var status = shell.run("certs", "status", "-c", "dev", "-o", "json");
 
             assertThat(status.exit()).isEqualTo(3);
-            assertThat(status.out()).contains("\"match\" : \"OTHER\"", serial(earlier));
+            assertThat(status.out()).contains("\"match\" : \"other\"", serial(earlier));
             var ends = earlier.certificate().getNotAfter().toInstant();
             assertThat(status.out()).contains("\"notAfter\" : \"" + ends);
             assertThat(status.err())

@@ -376,7 +376,7 @@ public class KubeadmRestoreIT {
         await(
                 "the archiver to stream",
                 () -> json("backup status -c prod").path("archive"),
-                status -> status.path("daemon").path("state").asString().equals("streaming"));
+                status -> status.path("archiver").path("state").asString().equals("streaming"));
     }
 
     private static void awaitArchived(long revision) {

@@ -69,7 +69,7 @@ class ServerPowerCutIT {
                 .pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() ->
                         assertThat(CreatedCluster.each(cluster.status(), "state"))
-                                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY"));
+                                .containsExactly("healthy", "healthy", "healthy"));
     }
 
     private void awaitArchived(RecordingWriter writer) {

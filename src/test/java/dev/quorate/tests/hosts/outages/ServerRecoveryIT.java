@@ -169,7 +169,7 @@ class ServerRecoveryIT {
             writer.verifyAllPresent(cluster);
             var status = cluster.status();
             assertThat(CreatedCluster.each(status, "state"))
-                    .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+                    .containsExactly("healthy", "healthy", "healthy");
             assertThat(status.toString()).doesNotContain("SshUnreachable");
             assertThat(cluster.endpoints())
                     .allMatch(endpoint -> endpoint.address().matches(".*\\.11[1-3]"));
@@ -195,7 +195,9 @@ class ServerRecoveryIT {
                         6, "h1-old", recover + " --override unreachable-hosts --reason REASON");
         run(recover + " --confirm prod --override unreachable-hosts --reason lost").expect(0);
 
-        assertThat(cluster.status().toString()).contains("HEALTHY").doesNotContain("h1-old");
+        assertThat(cluster.status().toString())
+                .contains("\"health\":\"healthy\"")
+                .doesNotContain("h1-old");
         assertThat(value(cluster, cluster.endpoints().getFirst())).isEqualTo("backed up");
     }
 

@@ -416,7 +416,7 @@ class ServerRepairIT {
                 "healthy members " + List.of(expected),
                 cluster::status,
                 status ->
-                        status.path("health").asString().equals("HEALTHY")
+                        status.path("health").asString().equals("healthy")
                                 && CreatedCluster.each(status, field).equals(List.of(expected)));
     }
 

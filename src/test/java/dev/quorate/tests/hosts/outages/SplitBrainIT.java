@@ -94,12 +94,12 @@ class SplitBrainIT {
         run("cluster status -c prod").expect(4);
         run(printed(status, "when you have restored") + " --yes").expect(0);
         await().atMost(DEADLINE)
-                .until(() -> cluster.status().path("health").asString().equals("HEALTHY"));
+                .until(() -> cluster.status().path("health").asString().equals("healthy"));
         run(purge).expect(0);
     }
 
     private static boolean isSaved(JsonNode status) {
-        assertThat(status.path("health").asString()).as(status.toString()).isNotEqualTo("HEALTHY");
+        assertThat(status.path("health").asString()).as(status.toString()).isNotEqualTo("healthy");
         return status.toString().contains("on h1, h2, which are saved");
     }
 

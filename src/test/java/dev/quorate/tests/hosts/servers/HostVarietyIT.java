@@ -127,7 +127,7 @@ class HostVarietyIT {
 
         var status = manager.succeedInSubprocess("cluster", "status", "prod", "-o", "json").json();
         assertThat(CreatedCluster.each(status, "state"))
-                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+                .containsExactly("healthy", "healthy", "healthy");
         assertThat(CreatedCluster.each(status, "clientUrl")).contains(newUrl);
 
         manager.succeedInSubprocess("certs", "status", "-c", "prod");

@@ -22,7 +22,7 @@ class ServerLifecycleIT {
         var first = fleet.host(1);
 
         assertThat(CreatedCluster.each(cluster.status(), "state"))
-                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+                .containsExactly("healthy", "healthy", "healthy");
         assertThat(quorate.succeed("member", "logs", "prod-1", "-c", "prod", "-n", "1000").out())
                 .contains("quorate start guard: starting prod-1", "ready to serve client requests");
         assertThat(first.succeed("systemctl is-enabled quorate-etcd-prod")).isEqualTo("enabled");

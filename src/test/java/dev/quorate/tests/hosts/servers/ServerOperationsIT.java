@@ -283,6 +283,6 @@ class ServerOperationsIT {
                 .atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(each(cluster.status(), "state"))
-                                .isEqualTo(Collections.nCopies(members, "HEALTHY")));
+                                .isEqualTo(Collections.nCopies(members, "healthy")));
     }
 }

@@ -51,14 +51,14 @@ class HostCheckIT {
     void passesOnBareHostsAndLeavesNothingBehind() throws Exception {
         var run = check(fleet.spec("prod", 3, 3));
 
-        assertThat(results(run, "FAILED")).isEmpty();
+        assertThat(results(run, "failed")).isEmpty();
         assertThat(run.json().path("items"))
                 .hasSize(48)
                 .allSatisfy(item -> {
                     assertThat(item.path("value").asString()).isNotEmpty();
                     assertThat(item.path("limit").asString()).isNotEmpty();
                 });
-        assertThat(results(run, "OK")).containsEntry("h1 peer port", "2 connections tested");
+        assertThat(results(run, "ok")).containsEntry("h1 peer port", "2 connections tested");
         assertThat(
                         fleet.host(1)
                                 .succeed(
@@ -81,7 +81,7 @@ class HostCheckIT {
             fleet.host(3).succeed("mv /run/systemd/system{.hidden,}");
         }
 
-        var failed = results(run, "FAILED");
+        var failed = results(run, "failed");
         assertThat(failed)
                 .containsOnlyKeys(
                         "h1 ssh", "h2 sudo", "h3 systemd", "h4 programs", "h5 architecture")
@@ -100,7 +100,7 @@ class HostCheckIT {
         // A member listens only on its own address.
         occupy(fleet.host(3), "127.0.0.1:2379");
 
-        assertThat(results(check(fleet.spec("prod", 3, 4)).expect(4), "FAILED"))
+        assertThat(results(check(fleet.spec("prod", 3, 4)).expect(4), "failed"))
                 .isEqualTo(
                         Map.of(
                                 "h1 client port",
@@ -130,7 +130,7 @@ class HostCheckIT {
                                 address(4) + ",",
                                 "h4.example.com, ssh: {host: %s},".formatted(address(4)));
 
-        assertThat(results(check(spec).expect(4), "FAILED"))
+        assertThat(results(check(spec).expect(4), "failed"))
                 .isEqualTo(
                         Map.of(
                                 "h1 machine", "same machine as h2",
@@ -148,7 +148,7 @@ class HostCheckIT {
                         "ip address add %1$s/24 dev eth0 label eth0:second; ip route add %2$s dev eth0 src %1$s"
                                 .formatted(second, address(1)));
 
-        assertThat(results(check(fleet.spec("prod", 3, 3)).expect(4), "FAILED"))
+        assertThat(results(check(fleet.spec("prod", 3, 3)).expect(4), "failed"))
                 .isEqualTo(Map.of("h2 source address", "h2 connects to h1 from " + second));
     }
 
@@ -173,7 +173,7 @@ class HostCheckIT {
         fleet.host(5).succeed("mkdir -m 700 /var/lib/etcd");
         fleet.host(6).succeed("mkdir -p /var/lib/etcd/prod && touch /var/lib/etcd/prod/notes");
 
-        assertThat(results(check(fleet.spec("prod", 3, 6)).expect(4), "FAILED"))
+        assertThat(results(check(fleet.spec("prod", 3, 6)).expect(4), "failed"))
                 .isEqualTo(
                         Map.of(
                                 "h1 data directory",
@@ -195,7 +195,7 @@ class HostCheckIT {
         wrap(host, "date", "faketime -f +1h");
         var spec = fleet.spec("prod", 1, 1);
 
-        assertThat(results(check(spec).expect(3), "WARNING"))
+        assertThat(results(check(spec).expect(3), "warning"))
                 .containsKeys("h1 fsync latency", "h1 clock skew");
         assertThat(
                         quorate.succeed(
@@ -231,7 +231,7 @@ class HostCheckIT {
         var journal = cluster.journalLines();
 
         // The cluster's own members, ports and data are not failures.
-        assertThat(results(quorate.run("doctor", "-c", "prod", "-o", "json"), "FAILED"))
+        assertThat(results(quorate.run("doctor", "-c", "prod", "-o", "json"), "failed"))
                 .containsOnlyKeys("h2 peer port", "h5 ssh");
         quorate.run("member", "add", "h4", "-c", "prod", "--yes")
                 .expectRefusal(6, blocked, NO_CHANGE);
@@ -276,7 +276,7 @@ class HostCheckIT {
         for (var item : run.json().path("items")) {
             if (item.path("verdict").asString().equals(status)) {
                 assertThat(RemedyJson.text(item.path("remedy")).isEmpty())
-                        .isEqualTo(status.equals("OK"));
+                        .isEqualTo(status.equals("ok"));
                 values.put(
                         item.path("host").asString() + " " + item.path("check").asString(),
                         item.path("value").asString());

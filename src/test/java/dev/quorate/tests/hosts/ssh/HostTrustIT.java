@@ -58,7 +58,7 @@ class HostTrustIT {
                         quorate.succeed("host", "trust", "-f", file, "-o", "json")
                                 .json()
                                 .findValuesAsString("status"))
-                .containsExactly("TRUSTED", "TRUSTED", "TRUSTED");
+                .containsExactly("trusted", "trusted", "trusted");
         assertThat(Files.readAllLines(recorded)).hasSize(3);
         quorate.succeed("cluster", "create", "-f", file, "--dry-run");
     }

@@ -159,7 +159,7 @@ public final class AdoptedEtcd {
         return quorate.run("backup", "status", "-c", "prod", "-o", "json")
                 .json()
                 .path("archive")
-                .path("daemon");
+                .path("archiver");
     }
 
     CommandRun status(String... more) {

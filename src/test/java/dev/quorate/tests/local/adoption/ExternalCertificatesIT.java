@@ -57,7 +57,7 @@ class ExternalCertificatesIT {
                             quorate.succeed("certs", "status", "-o", "json")
                                     .json()
                                     .findValuesAsString("kind"))
-                    .containsExactly("PEER", "SERVER", "CA", "CLIENT");
+                    .containsExactly("peer", "server", "ca", "client");
 
             for (String kind : List.of("server", "peer")) {
                 String renew =

@@ -75,7 +75,7 @@ class ExternalStatusIT {
             var seen = new HashSet<String>();
             for (var run = 0; run < 4; run++) {
                 var states = CreatedCluster.each(status("json").expect(0).json(), "state");
-                assertThat(states).containsExactlyInAnyOrder("HEALTHY", "UNKNOWN", "UNKNOWN");
+                assertThat(states).containsExactlyInAnyOrder("healthy", "unknown", "unknown");
                 seen.add(states.toString());
             }
             assertThat(seen).hasSize(3);
@@ -83,7 +83,7 @@ class ExternalStatusIT {
             etcd.advertise(etcd.member(3), etcd.member(3).clientUrl());
             for (var run = 0; run < 3; run++) {
                 assertThat(CreatedCluster.each(status("json").expect(0).json(), "state"))
-                        .endsWith("HEALTHY");
+                        .endsWith("healthy");
             }
             etcd.member(3).stop();
             for (var run = 0; run < 3; run++) {
@@ -210,7 +210,7 @@ class ExternalStatusIT {
             flags.set(0, "--endpoints=" + etcd.member(1).clientUrl());
             adopt(flags).expect(0);
             assertThat(CreatedCluster.each(status("json").expect(0).json(), "state"))
-                    .containsExactly("HEALTHY", "UNKNOWN", "UNKNOWN");
+                    .containsExactly("healthy", "unknown", "unknown");
 
             etcd.member(3).freeze();
             AdoptedEtcd.await(

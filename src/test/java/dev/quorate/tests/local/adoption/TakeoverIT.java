@@ -65,7 +65,7 @@ class TakeoverIT {
     @Test
     void continuesTheBackupsUnderAnotherKeyAndStopsTheOldManager() throws Exception {
         var first = old.succeed(adopt("-o", "json")).json();
-        var oldKey = first.path("signer").asString();
+        var oldKey = first.path("signerFingerprint").asString();
         var oldBackup = first.path("backup").path("id").asString();
         etcd.etcdctl("put", "key", "second");
         var untouched = files();
@@ -184,7 +184,7 @@ class TakeoverIT {
     void neverRestoresABackupThatTheReplacedKeySignsAfterTheTakeover() throws Exception {
         String oldKey = signer(old.succeed(adopt()));
         JsonNode adopted = next.succeed(adopt("--trust", oldKey, "-o", "json")).json();
-        String newKey = adopted.path("signer").asString();
+        String newKey = adopted.path("signerFingerprint").asString();
         assertThat(adopted.path("recoveryCommand").asString()).contains("restore run", newKey);
 
         // A forger obeys no succession record.

@@ -282,7 +282,7 @@ final class CrashSweep {
 
     private boolean healed(JsonNode victim) {
         var status = status(healed);
-        return status.path("health").asString().equals("HEALTHY")
+        return status.path("health").asString().equals("healthy")
                 && status.path("quorum").path("healthy").asInt() == 3
                 && !CreatedCluster.each(status, "id").contains(victim.path("id").asString())
                 && closed(healed);
@@ -345,7 +345,7 @@ final class CrashSweep {
                         .pollDelay(Duration.ZERO)
                         .until(
                                 () -> status(name),
-                                seen -> seen.path("health").asString().equals("HEALTHY"));
+                                seen -> seen.path("health").asString().equals("healthy"));
         assertThat(CreatedCluster.each(status, "role"))
                 .as(at)
                 .hasSize(voters)

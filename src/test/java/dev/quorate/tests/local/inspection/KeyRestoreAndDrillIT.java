@@ -162,7 +162,7 @@ class KeyRestoreAndDrillIT {
 
         assertThat(drill.path("passed").asBoolean()).isTrue();
         assertThat(drill.path("keys").asLong()).isEqualTo(KEYS + 1);
-        assertThat(drill.path("seconds").path("total").asDouble()).isPositive();
+        assertThat(drill.path("phaseSeconds").path("total").asDouble()).isPositive();
         assertNothingIsLeft();
         var status =
                 fixture.quorate
@@ -177,7 +177,7 @@ class KeyRestoreAndDrillIT {
         for (var phase : List.of("fetch", "rebuild", "install", "start", "verify")) {
             assertThat(estimate.path(phase).asDouble())
                     .as(phase)
-                    .isCloseTo(drill.path("seconds").path(phase).asDouble(), within(0.02));
+                    .isCloseTo(drill.path("phaseSeconds").path(phase).asDouble(), within(0.02));
         }
     }
 

@@ -307,7 +307,7 @@ class RunbookIT {
                                     .json()
                                     .path("health")
                                     .asString()
-                                    .equals("HEALTHY"));
+                                    .equals("healthy"));
         }
 
         private String host(String member) {

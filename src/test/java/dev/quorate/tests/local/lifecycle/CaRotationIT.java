@@ -105,7 +105,7 @@ class CaRotationIT {
             rotate("finish", "--confirm", "prod").expect(0);
 
             assertThat(CreatedCluster.each(cluster.status(), "state"))
-                    .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+                    .containsExactly("healthy", "healthy", "healthy");
             writer.verifyAllPresent(cluster);
         }
     }

@@ -50,7 +50,7 @@ class CertificateRenewalIT {
             quorate.succeed("member", "start", "local-1", "-c", "renewed");
             Awaitility.await("three healthy members")
                     .atMost(Duration.ofMinutes(2))
-                    .until(() -> cluster.status().path("health").asString().equals("HEALTHY"));
+                    .until(() -> cluster.status().path("health").asString().equals("healthy"));
             writer.verifyAllPresent(cluster);
         }
     }
@@ -69,11 +69,11 @@ class CertificateRenewalIT {
                 .until(() ->
                         certificates("aged").stream()
                                 .allMatch(each ->
-                                        each.path("verdict").asString().equals("FRESH")
+                                        each.path("verdict").asString().equals("fresh")
                                                 && each.path("served")
                                                         .path("match")
                                                         .asString()
-                                                        .equals("SAME")));
+                                                        .equals("same")));
         assertThat(serials(certificates("aged"))).doesNotContainAnyElementsOf(before);
         assertThat(cluster.memberProcesses()).containsExactlyInAnyOrderElementsOf(processes);
         daemon.kill();
@@ -107,7 +107,7 @@ class CertificateRenewalIT {
                         .json()
                         .path("items");
         return StreamSupport.stream(items.spliterator(), false)
-                .filter(each -> List.of("PEER", "SERVER").contains(each.path("kind").asString()))
+                .filter(each -> List.of("peer", "server").contains(each.path("kind").asString()))
                 .toList();
     }
 

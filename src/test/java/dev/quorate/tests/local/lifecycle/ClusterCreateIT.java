@@ -49,7 +49,7 @@ class ClusterCreateIT {
 
         for (var name : new String[] {"first", "second", "third"}) {
             var status = quorate.cluster(name, "3.6.16").status();
-            assertThat(status.path("health").asString()).as(name).isEqualTo("HEALTHY");
+            assertThat(status.path("health").asString()).as(name).isEqualTo("healthy");
         }
     }
 

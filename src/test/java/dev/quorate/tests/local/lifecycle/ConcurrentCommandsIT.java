@@ -40,7 +40,7 @@ class ConcurrentCommandsIT {
                 .isTrue();
         first.kill();
         waiting.await().expect(0);
-        assertThat(cluster.status().path("health").asString()).isEqualTo("HEALTHY");
+        assertThat(cluster.status().path("health").asString()).isEqualTo("healthy");
     }
 
     @Test

@@ -69,7 +69,7 @@ class EndpointsHookIT {
         assertThat(three).hasSize(3);
         assertThat(Files.readAllLines(calls)).containsExactly(call(three));
         assertThat(cluster.memberProcesses()).containsExactlyInAnyOrderElementsOf(processes);
-        assertThat(withExtraNames("prod")).containsExactly("SERVER", "SERVER", "SERVER");
+        assertThat(withExtraNames("prod")).containsExactly("server", "server", "server");
 
         Files.createFile(broken);
         quorate.run("member", "remove", "prod-3", "-c", "prod", "--yes")

@@ -42,7 +42,7 @@ class FullDatabaseIT {
         var run = QUORATE.run("cluster", "status", "full", "-o", "json");
 
         var status = run.expect(4).json();
-        assertThat(status.path("health").asString()).isEqualTo("CRITICAL");
+        assertThat(status.path("health").asString()).isEqualTo("critical");
         var member = status.path("members").path(0);
         assertThat(member.path("alarms").path(0).asString()).isEqualTo("NOSPACE");
         var id = Long.parseUnsignedLong(member.path("id").asString(), 16);

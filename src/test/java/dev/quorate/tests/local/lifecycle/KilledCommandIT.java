@@ -142,7 +142,7 @@ class KilledCommandIT {
         var status = cluster.status();
         assertThat(status.path("health").asString())
                 .as("killed at line %d: %s", lines, status)
-                .isEqualTo("HEALTHY");
+                .isEqualTo("healthy");
         assertThat(CreatedCluster.each(status, "role"))
                 .as("killed at line %d", lines)
                 .hasSize(voters)

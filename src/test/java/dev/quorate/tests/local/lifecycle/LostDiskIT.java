@@ -50,13 +50,13 @@ class LostDiskIT {
             Leftovers.expectNone(cluster, List.of("local-1", "local-3"));
             quorate.run("cluster", "status", "disk").expect(3);
             assertThat(CreatedCluster.each(cluster.status(), "state"))
-                    .containsExactly("HEALTHY", "LOST", "HEALTHY");
+                    .containsExactly("healthy", "lost", "healthy");
 
             quorate.run("member", "replace", "disk-2", "-c", "disk").expectRefusal(7, "--yes");
             quorate.succeed("member", "replace", "disk-2", "-c", "disk", "--yes");
 
             var status = cluster.status();
-            assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
+            assertThat(status.path("health").asString()).isEqualTo("healthy");
             assertThat(CreatedCluster.each(status, "name"))
                     .containsExactly("disk-1", "disk-3", "disk-4");
             assertThat(CreatedCluster.each(status, "id"))

@@ -43,11 +43,11 @@ class MemberCommandsIT {
     }
 
     private void movesTheLeadership(CreatedCluster cluster) {
-        var before = cluster.status().path("leader").asString();
+        var before = cluster.status().path("leaderId").asString();
 
         quorate.succeed("cluster", "leader", "move", "-c", NAME);
 
-        assertThat(cluster.status().path("leader").asString()).isNotEmpty().isNotEqualTo(before);
+        assertThat(cluster.status().path("leaderId").asString()).isNotEmpty().isNotEqualTo(before);
     }
 
     private void promotesLearnerOfInterruptedAdd(CreatedCluster cluster) throws IOException {
@@ -124,7 +124,7 @@ class MemberCommandsIT {
 
     private static void expectVoters(CreatedCluster cluster, int count) throws IOException {
         var status = cluster.status();
-        assertThat(status.path("health").asString()).as(status.toString()).isEqualTo("HEALTHY");
+        assertThat(status.path("health").asString()).as(status.toString()).isEqualTo("healthy");
         assertThat(CreatedCluster.each(status, "role")).hasSize(count).doesNotContain("learner");
         Leftovers.expectNone(cluster, CreatedCluster.each(status, "host"));
     }

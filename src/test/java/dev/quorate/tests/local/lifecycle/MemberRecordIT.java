@@ -59,7 +59,7 @@ class MemberRecordIT {
             unhide(cluster, "local-1", kept);
             quorate.succeed("cluster", "apply", "-c", "amnesia", "--yes");
             var status = cluster.status();
-            assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
+            assertThat(status.path("health").asString()).isEqualTo("healthy");
             assertThat(CreatedCluster.each(status, "name"))
                     .containsExactly("amnesia-1", "amnesia-3", "amnesia-4");
             writer.verifyAllPresent(cluster);
@@ -122,20 +122,20 @@ class MemberRecordIT {
             var run = quorate.run("member", "start", "reborn-3", "-c", "reborn", "--timeout", "5s");
             assertThat(run.exitCode()).as(run.toString()).isIn(6, 14);
             var mixed = status(new InProcessCli(quorate.stateRoot()), "reborn");
-            assertThat(mixed.path("health").asString()).isEqualTo("DEGRADED");
+            assertThat(mixed.path("health").asString()).isEqualTo("degraded");
             assertThat(mixed.path("clusterId")).isEqualTo(after.path("clusterId"));
             assertThat(CreatedCluster.each(mixed, "id"))
                     .isEqualTo(CreatedCluster.each(after, "id"));
             assertThat(CreatedCluster.each(mixed, "state"))
-                    .startsWith("HEALTHY", "HEALTHY")
-                    .doesNotContainSequence("HEALTHY", "HEALTHY", "HEALTHY");
+                    .startsWith("healthy", "healthy")
+                    .doesNotContainSequence("healthy", "healthy", "healthy");
             writer.awaitProgress();
 
             MemberProcess.on(second.dataDirectory("local-3")).ifPresent(MemberProcess::kill);
             hide(second, "local-3");
             unhide(second, "local-3", own);
             quorate.succeed("cluster", "apply", "-c", "reborn", "--yes");
-            assertThat(second.status().path("health").asString()).isEqualTo("HEALTHY");
+            assertThat(second.status().path("health").asString()).isEqualTo("healthy");
             writer.verifyAllPresent(second);
         }
     }
@@ -177,7 +177,7 @@ class MemberRecordIT {
             var run = manager.run("member", "start", "local-3", "-c", "young", "--timeout", "5s");
             assertThat(run.exitCode()).as(run.toString()).isIn(6, 14);
             var mixed = status(manager, "young");
-            assertThat(mixed.path("health").asString()).isEqualTo("DEGRADED");
+            assertThat(mixed.path("health").asString()).isEqualTo("degraded");
             assertThat(mixed.path("clusterId")).isEqualTo(after.path("clusterId"));
             assertThat(CreatedCluster.each(mixed, "id"))
                     .isEqualTo(CreatedCluster.each(after, "id"));
@@ -190,7 +190,7 @@ class MemberRecordIT {
             hide(young, "local-3");
             unhide(young, "local-3", own);
             manager.succeed("cluster", "apply", "-c", "young", "--yes");
-            assertThat(status(manager, "young").path("health").asString()).isEqualTo("HEALTHY");
+            assertThat(status(manager, "young").path("health").asString()).isEqualTo("healthy");
         }
     }
 

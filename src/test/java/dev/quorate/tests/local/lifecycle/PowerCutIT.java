@@ -107,7 +107,7 @@ class PowerCutIT {
     }
 
     private static void expectSameCluster(JsonNode before, JsonNode after) {
-        assertThat(after.path("health").asString()).isEqualTo("HEALTHY");
+        assertThat(after.path("health").asString()).isEqualTo("healthy");
         assertThat(after.path("clusterId")).isEqualTo(before.path("clusterId"));
         assertThat(CreatedCluster.each(after, "id")).isEqualTo(CreatedCluster.each(before, "id"));
     }

@@ -53,7 +53,7 @@ class ResumedOperationIT {
         assertThat(quorate.succeed("cluster", "status", "-c", "dev").out()).contains("HEALTHY");
         assertThat(quorate.succeed("ops", "list").out()).contains(id, "CLOSED");
         assertThat(quorate.succeed("ops", "show", id, "-o", "json").out())
-                .contains("all hosts were empty", "\"state\" : \"CLOSED\"");
+                .contains("all hosts were empty", "\"state\" : \"closed\"");
         assertThat(quorate.run("ops", "resume", id, "--yes").expect(6).err())
                 .contains("already finished (1/1 members healthy)");
     }

@@ -39,7 +39,7 @@ class ScaleIT {
                 quorate.succeed("cluster", "scale", "" + voters, "-c", "size", "--yes");
 
                 var status = cluster.status();
-                assertThat(status.path("health").asString()).isEqualTo("HEALTHY");
+                assertThat(status.path("health").asString()).isEqualTo("healthy");
                 assertThat(CreatedCluster.each(status, "role"))
                         .hasSize(voters)
                         .allMatch(role -> role.equals("leader") || role.equals("follower"));

@@ -63,7 +63,7 @@ class StatusMatchesEtcdctlIT {
         var said = settled(cluster);
 
         assertThat(fromStatus(said.status())).isEqualTo(fromEtcdctl(said.etcdctl()));
-        assertThat(said.status().path("health").asString()).isEqualTo("HEALTHY");
+        assertThat(said.status().path("health").asString()).isEqualTo("healthy");
         assertThat(CreatedCluster.each(said.status(), "version")).containsOnly(version);
         assertThat(CreatedCluster.members(said.status()))
                 .allSatisfy(member -> assertThat(member.path("alarms").size()).isZero());
@@ -131,7 +131,7 @@ class StatusMatchesEtcdctlIT {
                 "cluster",
                 List.of(
                         status.path("clusterId").asString(),
-                        status.path("leader").asString(),
+                        status.path("leaderId").asString(),
                         status.path("revision").asLong()));
         for (var member : status.path("members")) {
             facts.put(
@@ -142,8 +142,8 @@ class StatusMatchesEtcdctlIT {
                             member.path("peerUrl").asString(),
                             member.path("role").asString(),
                             member.path("version").asString(),
-                            member.path("dbSize").asLong(),
-                            member.path("dbSizeInUse").asLong(),
+                            member.path("dbSizeBytes").asLong(),
+                            member.path("dbSizeInUseBytes").asLong(),
                             member.path("raftTerm").asLong(),
                             member.path("raftIndex").asLong(),
                             member.path("appliedIndex").asLong()));

@@ -93,7 +93,7 @@ class UpgradeIT {
                             FAILED,
                             leader + " did not come back with etcd " + NEW,
                             "defective build");
-            assertThat(each(cluster.status(), "state")).containsOnly("HEALTHY");
+            assertThat(each(cluster.status(), "state")).containsOnly("healthy");
             assertThat(each(cluster.status(), "version")).contains(OLD, NEW);
             assertThat(storedSpec(cluster)).contains("version: " + OLD);
 
@@ -237,7 +237,7 @@ class UpgradeIT {
                     .atMost(Duration.ofMinutes(2))
                     .until(() ->
                             each(cluster.status(), "state").stream()
-                                            .filter("HEALTHY"::equals)
+                                            .filter("healthy"::equals)
                                             .count()
                                     == 3);
 

@@ -110,7 +110,7 @@ class ExternalMaintenanceIT {
                         run("backup status -c prod -o json")
                                 .json()
                                 .path("archive")
-                                .path("daemon")
+                                .path("archiver")
                                 .path("archivedRevision")
                                 .asLong(),
                 found -> found >= revision);

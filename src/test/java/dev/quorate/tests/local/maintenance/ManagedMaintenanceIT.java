@@ -82,7 +82,7 @@ class ManagedMaintenanceIT {
                 .json()
                 .path("steps")
                 .valueStream()
-                .filter(step -> step.path("result").asString().equals("done"))
+                .filter(step -> step.path("outcome").asString().equals("done"))
                 .map(step -> step.path("step").asString())
                 .toList();
     }
@@ -100,7 +100,7 @@ class ManagedMaintenanceIT {
         }
         assertThat(run("cluster defrag -c prod --dry-run").expect(0).out())
                 .startsWith("Nothing to do");
-        assertThat(CreatedCluster.each(cluster.status(), "dbSize"))
+        assertThat(CreatedCluster.each(cluster.status(), "dbSizeBytes"))
                 .allMatch(size -> Long.parseLong(size) < 6 * MEBIBYTE);
     }
 
@@ -124,7 +124,7 @@ class ManagedMaintenanceIT {
                         each.path("succeeded").asInt() > 0
                                 && each.path("p99Millis").asDouble() > 0);
         assertThat(client.count("/quorate-loadtest/")).isZero();
-        assertThat(CreatedCluster.each(cluster.status(), "state")).containsOnly("HEALTHY");
+        assertThat(CreatedCluster.each(cluster.status(), "state")).containsOnly("healthy");
     }
 
     @Test
@@ -193,7 +193,7 @@ class ManagedMaintenanceIT {
             await(
                     "healthy members",
                     () -> CreatedCluster.each(cluster.status(), "state"),
-                    states -> states.stream().allMatch("HEALTHY"::equals));
+                    states -> states.stream().allMatch("healthy"::equals));
 
             assertThat(steps(run("ops resume %s --yes -o json".formatted(operation))))
                     .hasSizeBetween(1, 3);

@@ -153,7 +153,7 @@ class AutomaticRepairIT {
                 decision -> decision.path("reason").asString().equals("STOPPED"));
         assertThat(fixture.cluster().memberProcesses()).hasSize(2);
         assertThat(CreatedCluster.each(fixture.status(), "state"))
-                .containsExactlyInAnyOrder("HEALTHY", "HEALTHY", "STOPPED");
+                .containsExactlyInAnyOrder("healthy", "healthy", "stopped");
         QUORATE.succeed("member", "start", "local-3", "-c", "heal", "--yes");
         fixture.awaitDecision(
                 "a healthy cluster",

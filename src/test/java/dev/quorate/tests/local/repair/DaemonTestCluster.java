@@ -120,7 +120,7 @@ public record DaemonTestCluster(Quorate quorate, CreatedCluster cluster) {
                         member(status(), seen -> seen.path("host").asString().equals(host))
                                 .path("state")
                                 .asString()
-                                .equals("PARTITIONED"));
+                                .equals("partitioned"));
     }
 
     /// Waits for three healthy voters, starting members manually if they exceed the daemon's hourly
@@ -187,7 +187,7 @@ public record DaemonTestCluster(Quorate quorate, CreatedCluster cluster) {
     }
 
     private static boolean isHealthy(JsonNode status) {
-        return status.path("health").asString().equals("HEALTHY")
+        return status.path("health").asString().equals("healthy")
                 && status.path("quorum").path("healthy").asInt() == 3;
     }
 
@@ -226,7 +226,7 @@ public record DaemonTestCluster(Quorate quorate, CreatedCluster cluster) {
     private static long daemonStepCount(List<JsonNode> operations, String prefix) {
         return operations.stream()
                 .flatMap(item -> StreamSupport.stream(item.path("entries").spliterator(), false))
-                .filter(entry -> entry.path("type").asString().equals("DONE"))
+                .filter(entry -> entry.path("type").asString().equals("done"))
                 .filter(entry -> entry.path("step").asString().startsWith(prefix))
                 .count();
     }

@@ -95,7 +95,7 @@ class DataLossDetectionIT {
         var decision = fixture.awaitRefusal("VOLUME_MISSING");
         assertThat(decision.path("message").asString()).contains("was on device 8:17");
         assertThat(RemedyJson.text(decision.path("remedy"))).contains("mount the volume");
-        assertThat(CreatedCluster.each(fixture.status(), "state")).contains("UNKNOWN");
+        assertThat(CreatedCluster.each(fixture.status(), "state")).contains("unknown");
 
         Files.writeString(disk.record(), record);
         disk.unhide(volume);

@@ -68,7 +68,7 @@ class MetricsIT {
         here.succeed("cluster", "resume", "counted", "--yes");
         awaitMetric("quorate_cluster_failure_tolerance{cluster=\"counted\"} 1.0");
         awaitMetric(
-                "quorate_operations_total{cluster=\"counted\",kind=\"repair\",result=\"done\"}"
+                "quorate_operations_total{cluster=\"counted\",kind=\"repair\",outcome=\"done\"}"
                         + " 1.0");
         assertThat(scrape()).doesNotContain("quorate_auto_repair_blocked", "state=\"down\"");
 

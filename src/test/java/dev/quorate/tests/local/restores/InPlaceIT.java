@@ -406,7 +406,7 @@ class InPlaceIT {
             writer.verifyAllPresent(cluster);
         }
         assertThat(CreatedCluster.each(cluster.status(), "state"))
-                .containsExactly("HEALTHY", "HEALTHY", "HEALTHY");
+                .containsExactly("healthy", "healthy", "healthy");
     }
 
     @Test

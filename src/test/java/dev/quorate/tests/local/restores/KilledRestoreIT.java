@@ -130,7 +130,7 @@ class KilledRestoreIT {
         var status = cluster.status();
         assertThat(status.path("health").asString())
                 .as("%s: %s", killed, status)
-                .isEqualTo("HEALTHY");
+                .isEqualTo("healthy");
         assertThat(CreatedCluster.each(status, "role"))
                 .as(killed)
                 .hasSize(3)

@@ -39,7 +39,7 @@ class OutdatedStateIT {
         state.write(unfinished);
         run(restore).expectRefusal(6, "has already finished");
         state.write(unfinished);
-        assertThat(cluster.status().path("health").asString()).isEqualTo("HEALTHY");
+        assertThat(cluster.status().path("health").asString()).isEqualTo("healthy");
         state.write(unfinished);
         run("backup now -c dev").expect(0);
         state.write(unfinished);

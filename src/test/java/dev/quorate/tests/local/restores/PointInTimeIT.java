@@ -180,11 +180,11 @@ class PointInTimeIT {
                 .isEqualTo(highest + BUMP);
         double[] phases =
                 Stream.of("plan", "fetch", "rebuild", "install", "start", "verify")
-                        .mapToDouble(phase -> restored.path("seconds").path(phase).asDouble())
+                        .mapToDouble(phase -> restored.path("phaseSeconds").path(phase).asDouble())
                         .toArray();
         assertThat(phases).doesNotContain(0);
         assertThat(Arrays.stream(phases).sum())
-                .isCloseTo(restored.path("seconds").path("total").asDouble(), within(0.001));
+                .isCloseTo(restored.path("phaseSeconds").path("total").asDouble(), within(0.001));
         for (var pair : expected.pairs()) {
             var lease = Long.parseLong(pair.substring(pair.lastIndexOf(' ') + 1));
             if (lease != 0) {
@@ -241,10 +241,11 @@ class PointInTimeIT {
     void planShowsDataLossAndRequirements() {
         var plan = plan("--to-revision", "" + expected(3).revision());
 
-        assertThat(plan.path("reachable").asBoolean()).isTrue();
-        assertThat(plan.path("lost").path("fromRevision").asLong())
+        assertThat(plan.path("restorable").asBoolean()).isTrue();
+        assertThat(plan.path("lost").path("firstRevision").asLong())
                 .isEqualTo(expected(3).revision() + 1);
-        assertThat(plan.path("lost").path("toRevision").asLong()).isGreaterThanOrEqualTo(deletedAt);
+        assertThat(plan.path("lost").path("lastRevision").asLong())
+                .isGreaterThanOrEqualTo(deletedAt);
         assertThat(plan.path("lost").path("revisionCompared").asBoolean()).isTrue();
         assertThat(plan.path("segments").path("count").asInt()).isPositive();
         assertThat(plan.path("estimateSeconds").asDouble()).isPositive();
@@ -329,7 +330,7 @@ class PointInTimeIT {
             var refused =
                     restore(gapped, "plan", "--to-revision", "" + lost, "--as", "x", "--local", "1")
                             .expect(8);
-            assertThat(refused.json().path("reachable").asBoolean()).isFalse();
+            assertThat(refused.json().path("restorable").asBoolean()).isFalse();
             assertThat(refused.json().path("reason").asString()).isEqualTo("TARGET_IN_GAP");
             var nearest = refused.json().path("nearest");
             assertThat(nearest.path("before").path("revision").asLong()).isEqualTo(archived);

@@ -274,9 +274,9 @@ class RestoreIT {
                                 "json")
                         .json();
 
-        assertThat(plan.get("reachable").asBoolean()).isTrue();
+        assertThat(plan.get("restorable").asBoolean()).isTrue();
         assertThat(plan.get("base").get("id").asString()).isEqualTo(backup.get("id").asString());
-        assertThat(plan.get("caveats").toString()).contains("gets new CAs");
+        assertThat(plan.get("notes").toString()).contains("gets new CAs");
         owner.run("cluster", "status", "-c", "x").expectRefusal(5, "x");
     }
 

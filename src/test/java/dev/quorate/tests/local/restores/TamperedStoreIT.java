@@ -166,7 +166,7 @@ class TamperedStoreIT {
                         .json();
         assertThat(found.path("items").valueStream())
                 .anySatisfy(item -> {
-                    assertThat(item.path("ok").asBoolean()).isFalse();
+                    assertThat(item.path("passed").asBoolean()).isFalse();
                     assertThat(item.path("id").asString()).contains(object);
                     assertThat(item.path("problem").asString()).contains(problem);
                 });

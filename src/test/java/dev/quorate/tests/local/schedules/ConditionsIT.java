@@ -120,7 +120,7 @@ class ConditionsIT {
         }
         var all = quorate.run("cluster", "status", "-o", "json").expect(10).json();
         assertThat(all.path("revision").isNull()).isTrue();
-        assertThat(CreatedCluster.each(all, "state")).containsOnly("UNREACHABLE").hasSize(3);
+        assertThat(CreatedCluster.each(all, "state")).containsOnly("unreachable").hasSize(3);
         assertThat(RemedyJson.text(all.path("next")).lines())
                 .isNotEmpty()
                 .allMatch(line -> line.startsWith("quorate member logs "));

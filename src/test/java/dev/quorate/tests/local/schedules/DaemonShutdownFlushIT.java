@@ -62,7 +62,7 @@ class DaemonShutdownFlushIT {
     }
 
     private JsonNode archiver() throws Exception {
-        return status().path("daemon");
+        return status().path("archiver");
     }
 
     private long archived() throws Exception {

@@ -65,10 +65,10 @@ class ScheduledBackupsIT {
         assertThat(scheduled.successfulSlots()).doesNotHaveDuplicates().isSorted();
         assertThat(ScheduledCluster.items(scheduled.window())).hasSize(1);
         var protection = scheduled.awaitProtection();
-        assertThat(protection.path("level").asString()).isEqualTo("hashkv");
+        assertThat(protection.path("lastSnapshotLevel").asString()).isEqualTo("hashkv");
         assertThat(protection.path("gaps")).isEmpty();
         assertThat(protection.path("archiving").asBoolean()).isTrue();
-        assertThat(protection.path("nextSnapshot").asString()).isNotEmpty();
+        assertThat(protection.path("nextSnapshotAt").asString()).isNotEmpty();
     }
 
     @Test

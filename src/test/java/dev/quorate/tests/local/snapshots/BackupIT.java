@@ -211,7 +211,7 @@ class BackupIT {
 
         assertThat(listed.json().path("items").get(0).path("id").asString()).isEqualTo(id);
         assertThat(shown.out()).contains("Verified   hashkv").contains("Signer     own");
-        assertThat(verified.path("items").get(0).path("ok").asBoolean()).isTrue();
+        assertThat(verified.path("items").get(0).path("passed").asBoolean()).isTrue();
         var status = officialStatus(file);
         assertThat(status.path("revision").asLong()).isEqualTo(taken.path("revision").asLong());
         assertThat(status.path("totalKey").asLong()).isEqualTo(taken.path("keys").asLong());
@@ -283,7 +283,7 @@ class BackupIT {
         var listed = quorate(with(store, "backup", "list", "-c", "dev")).expect(0);
 
         var item = verified.json().path("items").get(0);
-        assertThat(item.path("ok").asBoolean()).isFalse();
+        assertThat(item.path("passed").asBoolean()).isFalse();
         assertThat(item.path("problem").asString()).contains("data.zst").contains("sha256");
         assertThat(item.path("affects").get(0).asString()).isEqualTo(id);
         assertThat(exported.err()).contains("is corrupt").contains("Nothing was written");

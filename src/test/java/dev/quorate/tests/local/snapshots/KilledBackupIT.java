@@ -168,7 +168,7 @@ class KilledBackupIT {
             var verified = quorate("backup", "verify", "--all", "-c", "source", "-o", "json");
             assertThat(ids(verified)).containsExactlyInAnyOrderElementsOf(completed);
             assertThat(verified.path("items"))
-                    .allSatisfy(item -> assertThat(item.path("ok").asBoolean()).isTrue())
+                    .allSatisfy(item -> assertThat(item.path("passed").asBoolean()).isTrue())
                     .allSatisfy(item ->
                             assertThat(item.path("level").asString()).isEqualTo("structure"));
         }

@@ -193,7 +193,7 @@ class LargeDatabaseIT {
         assertThat(backup.path("storedBytes").asLong()).isGreaterThan(DATABASE_BYTES);
         var item = verified.json().path("items").path(0);
         assertThat(item.path("id")).isEqualTo(backup.path("id"));
-        assertThat(item.path("ok").asBoolean()).isTrue();
+        assertThat(item.path("passed").asBoolean()).isTrue();
         assertThat(item.path("level").asString()).isEqualTo("structure");
     }
 

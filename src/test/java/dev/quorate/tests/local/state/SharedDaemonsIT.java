@@ -239,7 +239,7 @@ class SharedDaemonsIT {
             await(
                     "both clusters in one dashboard",
                     () -> new JsonMapper().readTree(get("/api/v1/clusters", token)),
-                    list -> list.toString().split("HEALTHY", -1).length == 3);
+                    list -> list.toString().split("healthy", -1).length == 3);
             assertThat(second.succeed("ui").out()).contains(":" + secondPort);
             var status = first.run("daemon", "status").out();
 
@@ -699,7 +699,7 @@ class SharedDaemonsIT {
                         first.run("backup", "status", "-c", "prod", "-o", "json")
                                 .json()
                                 .path("archive")
-                                .path("daemon"),
+                                .path("archiver"),
                 archiver ->
                         Instant.parse(
                                                 archiver.path("currentAsOf")

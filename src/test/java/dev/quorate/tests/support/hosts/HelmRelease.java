@@ -147,7 +147,7 @@ public final class HelmRelease {
                     assertThat(status.json().at("/archive/archivedRevision").asLong(0))
                             .as(status.toString())
                             .isGreaterThanOrEqualTo(revision);
-                    assertThat(status.json().at("/archive/daemon/running").asBoolean(false))
+                    assertThat(status.json().at("/archive/archiver/running").asBoolean(false))
                             .as(status.toString())
                             .isTrue();
                 });

@@ -1,5 +1,7 @@
 package dev.quorate.app.activity;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.app.activity.MinuteFile.Minute;
 
 import java.io.IOException;
@@ -26,8 +28,8 @@ public record ActivitySeries(Instant from, Instant to, Duration stepSeconds, Lis
     public record Bucket(
             Instant start,
             Optional<Writes> writes,
-            Optional<Long> databaseBytes,
-            Optional<Long> inUseBytes) {}
+            @JsonProperty("dbSizeBytes") Optional<Long> databaseBytes,
+            @JsonProperty("dbSizeInUseBytes") Optional<Long> inUseBytes) {}
 
     /// The changes that the archiver received in an interval.
     ///

@@ -1,5 +1,7 @@
 package dev.quorate.app.adoption;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
@@ -75,7 +77,7 @@ public final class AdoptionPlanner {
             String version,
             int members,
             long revision,
-            long dbSize,
+            @JsonProperty("dbSizeBytes") long dbSize,
             String store,
             boolean encrypted,
             List<SpecDiff.Change> changes,

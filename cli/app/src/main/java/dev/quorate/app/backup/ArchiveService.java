@@ -1,6 +1,7 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.OperatorException;
@@ -49,7 +50,7 @@ public final class ArchiveService {
             Optional<Long> behindRevisions,
             int segments,
             SpoolState spool,
-            Optional<Archiver> daemon,
+            @JsonProperty("archiver") Optional<Archiver> daemon,
             List<GapInfo> gaps,
             @JsonIgnore boolean rolledBack) {}
 
@@ -147,7 +148,7 @@ public final class ArchiveService {
     private static Archiver archiver(ArchiverHeartbeat beat, Instant now) {
         return new Archiver(
                 beat.running(now),
-                beat.state(),
+                beat.state().replace(' ', '_'),
                 beat.receivedRevision(),
                 beat.archivedRevision(),
                 beat.currentAsOf(),

@@ -1,6 +1,7 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.backup.catalog.Backup;
@@ -59,7 +60,8 @@ public record BackupInfo(
     ///
     /// @param signer `own`, `other`, `none` or `forged`, relative to the trusted key; `unverified`
     ///   if no key is trusted
-    public record Signature(String signer, Optional<String> signerFingerprint) {}
+    public record Signature(
+            @JsonProperty("signatureStatus") String signer, Optional<String> signerFingerprint) {}
 
     /// The highest verification level of a backup, and when it was last reached.
     public record Verification(String level, Instant at, Optional<Map<String, Object>> evidence) {}

@@ -1,6 +1,7 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.KeyText;
@@ -31,7 +32,7 @@ public sealed interface HistoryEntry {
             String op,
             LineageId lineage,
             long revision,
-            long sub,
+            @JsonProperty("subRevision") long sub,
             Instant notBefore,
             Instant notAfter,
             boolean timed,

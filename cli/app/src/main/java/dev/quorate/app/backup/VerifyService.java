@@ -1,6 +1,7 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
@@ -65,7 +66,7 @@ public final class VerifyService {
     public record Item(
             String id,
             String level,
-            boolean ok,
+            @JsonProperty("passed") boolean ok,
             Optional<Problem> problem,
             List<String> affects,
             List<RevisionRange> lostRevisions,

@@ -1,6 +1,7 @@
 package dev.quorate.app.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.Text;
@@ -30,7 +31,7 @@ import java.util.Optional;
 /// @param healthy false if there is an undecided fork or a suspicious object in the archive
 public record WindowInfo(
         List<Item> items,
-        Optional<LineageId> latest,
+        @JsonProperty("latestLineage") Optional<LineageId> latest,
         List<MissingRange> gaps,
         Optional<LatestDrill.Report> lastDrill,
         List<HistoryFindings.Mismatch> mismatches,

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -152,15 +153,17 @@ public record CertificateInfo(
                             verdictOf(usable),
                             served);
             case Unusable(var kind, var owner, var problem, var remedy) ->
-                    new UnusableJson(kind, owner, false, "UNUSABLE", problem, remedy, served);
+                    new UnusableJson(kind, owner, false, "unusable", problem, remedy, served);
         };
     }
 
     private static String verdictOf(Usable usable) {
         if (expired(usable)) {
-            return "EXPIRED";
+            return "expired";
         }
-        return usable.invalid().isPresent() ? "NOT_YET_VALID" : usable.verdict().name();
+        return usable.invalid().isPresent()
+                ? "not_yet_valid"
+                : usable.verdict().name().toLowerCase(Locale.ROOT);
     }
 
     record UsableJson(

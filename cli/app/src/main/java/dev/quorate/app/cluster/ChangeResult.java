@@ -1,15 +1,15 @@
 package dev.quorate.app.cluster;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 import dev.quorate.manager.control.OperationReport;
-import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// The outcome of a change.
@@ -20,24 +20,27 @@ public record ChangeResult(
         @Nullable String operation,
         String cluster,
         List<Step> steps,
-        @Nullable String result,
+        @JsonProperty("message") @Nullable String result,
         @JsonProperty("seconds") Duration took) {
 
-    /// One step of the change. Its result and duration are null in a dry run.
+    /// One step of the change. Its outcome and duration are null in a dry run.
+    ///
+    /// @param problem why the step failed or was not verified
     public record Step(
             String step,
             String reason,
-            @Nullable String result,
-            @JsonProperty("seconds") @Nullable Duration took,
-            @JsonIgnore boolean unverified) {
-        public Step(String step, String reason, @Nullable String result, @Nullable Duration took) {
-            this(step, reason, result, took, false);
+            @Nullable Outcome outcome,
+            Optional<String> problem,
+            @JsonProperty("seconds") @Nullable Duration took) {
+        public Step(
+                String step, String reason, @Nullable Outcome outcome, @Nullable Duration took) {
+            this(step, reason, outcome, Optional.empty(), took);
         }
     }
 
     /// Returns whether no step was left unverified.
     public boolean verified() {
-        return steps.stream().noneMatch(Step::unverified);
+        return steps.stream().noneMatch(step -> step.outcome() == Outcome.UNVERIFIED);
     }
 
     /// Combines two operations of one command.
@@ -57,9 +60,9 @@ public record ChangeResult(
                                 new Step(
                                         step.step().summary(),
                                         step.reason(),
-                                        step.result(),
-                                        step.took(),
-                                        step.outcome() == JournalEntry.Outcome.UNVERIFIED))
+                                        step.outcome(),
+                                        Optional.of(step.problem()).filter(text -> !text.isEmpty()),
+                                        step.took()))
                         .toList();
         return new ChangeResult(
                 report.operation(), report.cluster(), steps, report.result(), report.took());

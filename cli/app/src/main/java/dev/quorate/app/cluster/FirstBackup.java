@@ -1,6 +1,7 @@
 package dev.quorate.app.cluster;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 
 import dev.quorate.OperatorException;
 import dev.quorate.Subcommand;
@@ -41,8 +42,8 @@ public final class FirstBackup {
     /// @param recoveryCommand see [RecoveryCommand#of]
     public record Taken(
             BackupInfo backup,
-            String signer,
-            List<String> earlierSigners,
+            @JsonProperty("signerFingerprint") String signer,
+            @JsonProperty("earlierSignerFingerprints") List<String> earlierSigners,
             RecoveryCommand restoreCommand,
             RecoveryCommand recoveryCommand,
             @JsonIgnore boolean hasKit,

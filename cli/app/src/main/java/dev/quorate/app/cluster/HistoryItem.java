@@ -1,16 +1,18 @@
 package dev.quorate.app.cluster;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Remedy;
 import dev.quorate.StableCode;
 import dev.quorate.Text;
 import dev.quorate.manager.state.ClusterEvent;
 import dev.quorate.manager.state.Journal.Operation;
+import dev.quorate.manager.state.JournalEntry;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -20,8 +22,8 @@ import java.util.Set;
 /// @param id empty for an event
 /// @param command the command line of an operation, or the text of an event
 /// @param change what an operation did to the members, such as `replaced prod-3 with prod-4`
-/// @param closedAt the end of a wait or a refusal
-/// @param code the error code of a refusal
+/// @param endedAt empty until the item has ended
+/// @param outcome empty for an unfinished operation
 /// @param reason the exact cause of a refusal
 /// @param entries the journal entries of an operation's steps
 public record HistoryItem(
@@ -31,11 +33,10 @@ public record HistoryItem(
         String user,
         String command,
         Optional<String> change,
-        boolean closed,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> closedAt,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<StableCode> code,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) String reason,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) Remedy remedy,
+        Optional<Instant> endedAt,
+        Optional<Outcome> outcome,
+        String reason,
+        Remedy remedy,
         String result,
         long stepsDone,
         List<Entry> entries) {
@@ -43,8 +44,77 @@ public record HistoryItem(
     private static final Set<String> SELF_EXPLANATORY = Set.of("pause", "resume", "maintenance");
 
     /// A journal entry for the start, success or failure of a step.
-    public record Entry(
-            Instant at, String type, String step, String reason, Map<String, String> evidence) {}
+    public record Entry(Instant at, JournalEntry.Type type, String step, String reason) {}
+
+    /// The JSON form of an item.
+    ///
+    /// @param endedAt empty until the item has ended
+    /// @param command empty for an event
+    /// @param message the text of an event, or the result of a finished operation
+    record Report(
+            Optional<String> id,
+            String kind,
+            Instant startedAt,
+            Optional<Instant> endedAt,
+            String user,
+            Optional<String> command,
+            Optional<String> change,
+            Optional<Outcome> outcome,
+            Optional<String> message,
+            Optional<StableCode> code,
+            Optional<String> reason,
+            Remedy remedy,
+            List<EntryReport> entries) {}
+
+    /// The JSON form of an entry.
+    ///
+    /// @param type `started`, `done` or `failed`
+    record EntryReport(Instant at, String type, String step, Optional<String> message) {
+        static EntryReport of(Entry entry) {
+            String type =
+                    entry.type() == JournalEntry.Type.INTENT
+                            ? "started"
+                            : entry.type().name().toLowerCase(Locale.ROOT);
+            return new EntryReport(entry.at(), type, entry.step(), nonEmpty(entry.reason()));
+        }
+    }
+
+    @JsonValue
+    Report report() {
+        Optional<String> message;
+        if (id.isEmpty()) {
+            message = Optional.of(command);
+        } else {
+            message = endedAt.map(_ -> result);
+        }
+        return new Report(
+                id,
+                kind,
+                openedAt,
+                endedAt,
+                user,
+                id.map(_ -> command),
+                change,
+                outcome,
+                message,
+                nonEmpty(reason).map(StableCode::ofReason),
+                nonEmpty(reason),
+                remedy,
+                entries.stream().map(EntryReport::of).toList());
+    }
+
+    private static Optional<String> nonEmpty(String text) {
+        return Optional.of(text).filter(each -> !each.isEmpty());
+    }
+
+    /// Returns the end of a wait or a refusal.
+    public Optional<Instant> closedAt() {
+        return id.isEmpty() && hasDuration(kind) ? endedAt : Optional.empty();
+    }
+
+    private static boolean hasDuration(String eventKind) {
+        return eventKind.equals("wait") || eventKind.equals("refuse");
+    }
 
     /// Returns an operation's command, or an event's text with its kind and reason.
     public String title() {
@@ -60,7 +130,7 @@ public record HistoryItem(
 
     /// Returns whether this is a past wait of the daemon, which has changed nothing.
     public boolean pastWait() {
-        return id.isEmpty() && kind.equals("wait") && closed;
+        return id.isEmpty() && kind.equals("wait") && endedAt.isPresent();
     }
 
     static HistoryItem of(Operation operation) {
@@ -72,10 +142,9 @@ public record HistoryItem(
                                         .map(step ->
                                                 new Entry(
                                                         entry.at(),
-                                                        entry.type().name(),
+                                                        entry.type(),
                                                         step,
-                                                        entry.reason(),
-                                                        entry.evidence()))
+                                                        entry.reason()))
                                         .stream())
                         .toList();
         return new HistoryItem(
@@ -85,9 +154,10 @@ public record HistoryItem(
                 operation.user(),
                 operation.command(),
                 MemberChanges.of(operation),
-                operation.closed(),
-                Optional.empty(),
-                Optional.empty(),
+                operation.closed()
+                        ? Optional.of(operation.entries().getLast().at())
+                        : Optional.empty(),
+                operation.outcome(),
                 "",
                 Remedy.NONE,
                 result(operation),
@@ -96,7 +166,13 @@ public record HistoryItem(
     }
 
     static HistoryItem of(ClusterEvent event) {
-        var hasDuration = event.kind().equals("wait") || event.kind().equals("refuse");
+        boolean hasDuration = hasDuration(event.kind());
+        Outcome outcome =
+                switch (event.kind()) {
+                    case "wait" -> Outcome.WAITING;
+                    case "refuse" -> Outcome.REFUSED;
+                    default -> Outcome.DONE;
+                };
         var result =
                 hasDuration
                         ? event.endedAt().map(end -> "until " + Text.time(end)).orElse("ongoing")
@@ -108,9 +184,8 @@ public record HistoryItem(
                 event.user(),
                 event.text(),
                 Optional.empty(),
-                !hasDuration || event.endedAt().isPresent(),
-                event.endedAt(),
-                Optional.of(event.code()).filter(code -> !code.isEmpty()).map(StableCode::ofReason),
+                hasDuration ? event.endedAt() : Optional.of(event.at()),
+                Optional.of(outcome),
                 event.code(),
                 event.remedy(),
                 result,

@@ -1,6 +1,8 @@
 package dev.quorate.app.cluster;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
 
 import dev.quorate.Remedy;
 import dev.quorate.Subcommand;
@@ -33,14 +35,21 @@ public record JournaledOperation(
             String id,
             String cluster,
             String command,
-            Instant since,
+            @JsonProperty("startedAt") Instant since,
             String user,
             State state,
             long stepsDone,
-            Optional<String> result) {}
+            @JsonProperty("message") Optional<String> result) {}
 
     /// An operation with all of its steps.
-    public record Details(@JsonUnwrapped HistoryItem item, String cluster, State state) {}
+    public record Details(HistoryItem item, String cluster, State state) {
+        @JsonValue
+        DetailsReport report() {
+            return new DetailsReport(item.report(), cluster, state);
+        }
+    }
+
+    record DetailsReport(@JsonUnwrapped HistoryItem.Report item, String cluster, State state) {}
 
     public State state() {
         if (operation.closed()) {

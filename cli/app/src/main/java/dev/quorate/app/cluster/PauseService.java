@@ -11,6 +11,7 @@ import dev.quorate.manager.plan.model.RemediationState.Maintenance;
 import dev.quorate.manager.plan.model.RemediationState.Pause;
 import dev.quorate.manager.plan.model.RemediationState.Suspensions;
 import dev.quorate.manager.state.ClusterEvent;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 
 import org.jspecify.annotations.Nullable;
 
@@ -135,7 +136,9 @@ public final class PauseService {
         return new ChangeResult(
                 null,
                 plan.cluster().name(),
-                List.of(new ChangeResult.Step(plan.action(), plan.reason(), "done", Duration.ZERO)),
+                List.of(
+                        new ChangeResult.Step(
+                                plan.action(), plan.reason(), Outcome.DONE, Duration.ZERO)),
                 plan.outcome(),
                 Duration.ZERO);
     }

@@ -1,5 +1,6 @@
 package dev.quorate.app.drill;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.Problem;
@@ -28,7 +29,7 @@ public record DrillResult(
         long hashKv,
         long storedBytes,
         Optional<DrillRecord.Kubernetes> kubernetes,
-        Seconds seconds) {
+        @JsonProperty("phaseSeconds") Seconds seconds) {
     /// The recovery time, and the time for the key comparison, which is not part of it.
     public record Seconds(@JsonUnwrapped PhaseTimes phases, Duration compare) {}
 

@@ -1,5 +1,7 @@
 package dev.quorate.app.recovery;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.Remedy;
 import dev.quorate.app.restore.PhaseTimes;
 import dev.quorate.backup.format.BackupId;
@@ -35,7 +37,7 @@ public record InPlaceResult(
         Optional<BackupId> savedBackup,
         Optional<Duration> outageSeconds,
         Optional<Recovered> recovered,
-        PhaseTimes seconds,
+        @JsonProperty("phaseSeconds") PhaseTimes seconds,
         Remedy remaining) {
     /// The outcome of the comparison after the old members had stopped.
     ///

@@ -44,7 +44,7 @@ record LiveComparison(InPlaceCluster cluster, InPlacePlan plan, Optional<Recorde
 
     /// Returns whether the plan has counted no lost revision, on that assumption alone.
     private boolean planHasNoLoss() {
-        return assumed().filter(preview -> preview.lost().fromRevision().isEmpty()).isPresent();
+        return assumed().filter(preview -> preview.lost().firstRevision().isEmpty()).isPresent();
     }
 
     /// Runs the preparation and the comparison. If neither the plan nor the archive depends on the

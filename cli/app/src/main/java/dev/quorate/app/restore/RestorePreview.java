@@ -1,6 +1,7 @@
 package dev.quorate.app.restore;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
@@ -35,7 +36,7 @@ public sealed interface RestorePreview {
     /// @param contents empty if the backup was not inspected
     /// @param differences how the spec of the new cluster differs from that of the source
     record Reachable(
-            boolean reachable,
+            boolean restorable,
             Target target,
             LineageId lineage,
             Base base,
@@ -46,7 +47,7 @@ public sealed interface RestorePreview {
             Optional<RestoreContents> contents,
             Lost lost,
             List<String> explanation,
-            List<String> caveats,
+            @JsonProperty("notes") List<String> caveats,
             List<SpecDiff.Change> differences,
             Nearest nearest,
             @JsonIgnore Inputs inputs)
@@ -55,7 +56,7 @@ public sealed interface RestorePreview {
         public Reachable plannedIn(Duration planning) {
             PhaseTimes phases = estimate.phases().withPlan(planning);
             return new Reachable(
-                    reachable,
+                    restorable,
                     target,
                     lineage,
                     base,
@@ -86,7 +87,7 @@ public sealed interface RestorePreview {
             Optional<Point> next = Optional.empty();
             if (lost.events().isPresent()) {
                 next =
-                        lost.fromRevision()
+                        lost.firstRevision()
                                 .map(revision -> new Point(lineage, revision, Optional.empty()));
             }
             return new Reachable(
@@ -135,7 +136,7 @@ public sealed interface RestorePreview {
 
     /// A target that cannot be restored.
     record Unreachable(
-            boolean reachable,
+            boolean restorable,
             Target target,
             StableCode code,
             ErrorCode reason,
@@ -198,8 +199,8 @@ public sealed interface RestorePreview {
     ///   backups. Without that, an empty range does not mean that nothing is lost.
     /// @param clusterDiffers whether the running cluster has another history
     record Lost(
-            Optional<Long> fromRevision,
-            Optional<Long> toRevision,
+            Optional<Long> firstRevision,
+            Optional<Long> lastRevision,
             Optional<Long> events,
             boolean revisionCompared,
             boolean dataCompared,
@@ -223,7 +224,7 @@ public sealed interface RestorePreview {
 
         public String text() {
             var parts = new ArrayList<String>();
-            fromRevision.ifPresent(first -> parts.add(revisions(first)));
+            firstRevision.ifPresent(first -> parts.add(revisions(first)));
             laterLineages.forEach(
                     lineage -> parts.add("all changes in the later lineage " + lineage));
             if (!laterLineages.isEmpty()) {
@@ -246,7 +247,7 @@ public sealed interface RestorePreview {
 
         private String revisions(long first) {
             String range =
-                    RevisionRange.text(first, toRevision.orElseThrow())
+                    RevisionRange.text(first, lastRevision.orElseThrow())
                             + events.map(count -> " (%s)".formatted(Text.count(count, "change")))
                                     .orElse("");
             if (!revisionCompared) {

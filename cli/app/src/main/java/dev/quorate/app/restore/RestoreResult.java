@@ -1,5 +1,7 @@
 package dev.quorate.app.restore;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.backup.log.segment.HashKvSample;
 import dev.quorate.manager.spec.value.ClusterId;
@@ -23,7 +25,7 @@ public record RestoreResult(
         int members,
         Verification verification,
         RestoreContents contents,
-        PhaseTimes seconds) {
+        @JsonProperty("phaseSeconds") PhaseTimes seconds) {
     /// The restored revision before the bump, and the evidence that it is correct.
     ///
     /// @param equal true if a comparison was possible and otherwise empty; a mismatch fails the
@@ -35,7 +37,7 @@ public record RestoreResult(
             Optional<Boolean> equal,
             long revision,
             long compactRevision,
-            String hashKv,
+            long hashKv,
             long keys,
             Optional<ClusterId> clusterId,
             Served served,
@@ -48,29 +50,29 @@ public record RestoreResult(
                     compared ? Optional.of(true) : Optional.empty(),
                     rebuilt.revision(),
                     rebuilt.compactRevision(),
-                    Integer.toUnsignedString(rebuilt.hashKv()),
+                    Integer.toUnsignedLong(rebuilt.hashKv()),
                     file.keys(),
                     clusterId,
                     new Served(
                             file.revision(),
                             file.compactRevision(),
-                            Integer.toUnsignedString(file.hashKv())),
+                            Integer.toUnsignedLong(file.hashKv())),
                     snapshot.sample().map(Sample::of));
         }
     }
 
     /// The revisions and hash of the rebuilt snapshot.
-    public record Served(long revision, long compactRevision, String hashKv) {}
+    public record Served(long revision, long compactRevision, long hashKv) {}
 
     /// A HashKV response from a member of the source cluster.
     public record Sample(
-            String member, long revision, long compactRevision, String hashKv, Instant at) {
+            String member, long revision, long compactRevision, long hashKv, Instant at) {
         static Sample of(HashKvSample sample) {
             return new Sample(
                     sample.member().toString(),
                     sample.revision(),
                     sample.compactRevision(),
-                    Integer.toUnsignedString(sample.hash()),
+                    Integer.toUnsignedLong(sample.hash()),
                     sample.at());
         }
     }

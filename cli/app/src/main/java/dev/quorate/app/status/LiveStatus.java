@@ -77,17 +77,17 @@ public final class LiveStatus {
     /// Returns the names of the clusters, except those that are known to be destroyed or forgotten.
     public List<String> names() throws IOException {
         return clusters.managerState().clusters().stream()
-                .filter(name -> lifecycle(name) != State.DESTROYED)
+                .filter(name -> !lifecycle(name).equals(Optional.of(State.DESTROYED)))
                 .toList();
     }
 
-    private State lifecycle(String name) {
+    private Optional<State> lifecycle(String name) {
         try {
             var state = clusters.managerState().cluster(name);
-            return state.isPresent() ? state.get().record().state() : State.DESTROYED;
+            return Optional.of(state.isPresent() ? state.get().record().state() : State.DESTROYED);
         } catch (OperatorException | IOException unreadable) {
             // The entry of the cluster reports the error.
-            return State.ACTIVE;
+            return Optional.empty();
         }
     }
 
@@ -109,7 +109,7 @@ public final class LiveStatus {
         var oldest = clock.instant().minus(MAX_PROBE_AGE);
         return all().stream()
                 .map(entry -> summary(entry, oldest))
-                .map(row -> row.in(lifecycle(row.name())))
+                .map(row -> lifecycle(row.name()).map(row::in).orElse(row))
                 .toList();
     }
 

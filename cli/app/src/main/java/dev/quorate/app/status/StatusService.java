@@ -11,7 +11,9 @@ import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterStatus;
 import dev.quorate.app.status.model.ClusterSummary;
+import dev.quorate.app.status.model.ClusterSummary.Lifecycle;
 import dev.quorate.app.status.model.Condition;
+import dev.quorate.app.status.model.Health;
 import dev.quorate.app.status.model.PodFacts;
 import dev.quorate.app.status.rules.StatusRules;
 import dev.quorate.backup.status.ArchiverHeartbeat;
@@ -147,12 +149,7 @@ public final class StatusService {
         for (var name : clusters.managerState().clusters()) {
             try (var cluster = clusters.registry().open(name)) {
                 var state = cluster.record().state();
-                var version =
-                        Optional.of(
-                                cluster.spec()
-                                        .desiredVersion()
-                                        .map(Object::toString)
-                                        .orElse("unknown"));
+                var version = cluster.spec().desiredVersion().map(Object::toString);
                 if (state != State.DESTROYED) {
                     var status = status(cluster, PROBE_TIMEOUT, /* withPods= */ false);
                     rows.add(ClusterSummary.of(status).in(state));
@@ -162,14 +159,16 @@ public final class StatusService {
                                 case ManagedCluster _ ->
                                         new ClusterSummary(
                                                 name,
-                                                state.name(),
+                                                Optional.of(Lifecycle.DESTROYED),
+                                                Health.UNKNOWN,
                                                 Optional.of(0),
                                                 version,
                                                 Optional.empty());
                                 case AdoptedCluster _ ->
                                         new ClusterSummary(
                                                 name,
-                                                "FORGOTTEN",
+                                                Optional.of(Lifecycle.FORGOTTEN),
+                                                Health.UNKNOWN,
                                                 Optional.empty(),
                                                 version,
                                                 Optional.empty());

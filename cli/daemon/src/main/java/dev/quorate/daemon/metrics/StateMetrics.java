@@ -58,11 +58,11 @@ record StateMetrics(ClusterSample sample, Series series) {
     private void finished(String kind, List<Total> totals) {
         var own = series.with("kind", kind);
         for (var total : totals) {
-            own.with("result", total.result())
+            own.with("outcome", total.result())
                     .counter(
                             "quorate_operations_total",
                             "Finished operations in the journal, by kind (such as `repair` or"
-                                + " `replace`) and result (`done`, `refused`, `waiting`, `failed`,"
+                                + " `replace`) and outcome (`done`, `refused`, `waiting`, `failed`,"
                                 + " `interrupted`, `superseded`)",
                             total.count());
         }

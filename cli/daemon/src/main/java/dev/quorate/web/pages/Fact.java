@@ -250,7 +250,7 @@ record Fact(String label, String value, String detail, Optional<Mark> mark) {
                 && status.certs().earliestExpiry().isEmpty()) {
             return new Fact("Certificates", "none", "no TLS");
         }
-        var expiry = status.certs().earliestExpiry().map(Instant::parse);
+        var expiry = status.certs().earliestExpiry();
         var left = expiry.map(time -> Duration.between(status.protection().now(), time));
         var value = left.map(Fact::timeLeft);
         return new Fact(

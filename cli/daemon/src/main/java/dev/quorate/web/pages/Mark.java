@@ -76,7 +76,7 @@ enum Mark {
         return switch (state) {
             case HEALTHY -> OK;
             case LEARNING, SLOW, UNSTARTED, STOPPED -> WARNING;
-            case PARTITIONED, LEADERLESS, UNRESPONSIVE, UNREACHABLE, CRASHED, CORRUPT, LOST -> BAD;
+            case PARTITIONED, LEADERLESS, UNRESPONSIVE, UNREACHABLE, DOWN, CORRUPT, LOST -> BAD;
             case UNKNOWN -> UNKNOWN;
         };
     }

@@ -174,9 +174,9 @@ class MetricsRoutesTest {
 
         assertThat(scrape())
                 .contains(
-                        "quorate_operations_total{cluster=\"dev\",kind=\"repair\",result=\"done\"}"
+                        "quorate_operations_total{cluster=\"dev\",kind=\"repair\",outcome=\"done\"}"
                                 + " 1.0\n",
-                        "quorate_operations_total{cluster=\"dev\",kind=\"repair\",result=\"refused\"}"
+                        "quorate_operations_total{cluster=\"dev\",kind=\"repair\",outcome=\"refused\"}"
                             + " 1.0\n",
                         "quorate_operation_duration_seconds_count{cluster=\"dev\",kind=\"repair\"}"
                                 + " 2\n",

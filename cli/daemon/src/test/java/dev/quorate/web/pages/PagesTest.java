@@ -479,7 +479,7 @@ class PagesTest {
         files.write(files.record().in(state));
 
         assertThat(services.liveStatus(new Metrics("1", services.clock())).summaries())
-                .extracting(ClusterSummary::health)
+                .extracting(ClusterSummary::status)
                 .containsExactly(shown);
     }
 

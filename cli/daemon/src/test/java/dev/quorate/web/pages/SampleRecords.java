@@ -136,7 +136,8 @@ final class SampleRecords {
                         Optional.empty(),
                         new ClusterStatus.BackupTarget("s3://etcd-backups", false, "unknown"),
                         recovery,
-                        new ClusterStatus.Certificates(Optional.of("2026-05-20T00:00:00Z")),
+                        new ClusterStatus.Certificates(
+                                Optional.of(Instant.parse("2026-05-20T00:00:00Z"))),
                         Optional.empty(),
                         new RemediationStatus(
                                 Optional.of(1L), Optional.empty(), List.of(), Optional.empty()),
@@ -166,7 +167,7 @@ final class SampleRecords {
                 "id" + index,
                 "",
                 Optional.of(index == 0 ? "leader" : "follower"),
-                up ? MemberStatus.State.HEALTHY : MemberStatus.State.CRASHED,
+                up ? MemberStatus.State.HEALTHY : MemberStatus.State.DOWN,
                 answered.map(_ -> "3.6.16"),
                 Optional.of("https://192.0.2.1" + index + ":2379"),
                 Optional.empty(),

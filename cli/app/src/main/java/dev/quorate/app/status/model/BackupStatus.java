@@ -48,13 +48,12 @@ public record BackupStatus(
         Instant now) {
     /// The JSON form of the status.
     record Report(
-            Optional<String> lastSnapshot,
             Optional<String> lastSnapshotId,
             Optional<Instant> lastSnapshotAt,
-            Optional<String> level,
-            Optional<Instant> nextSnapshot,
+            Optional<String> lastSnapshotLevel,
+            Optional<Instant> nextSnapshotAt,
             Optional<LatestDrill.Report> lastDrill,
-            Optional<Instant> nextDrill,
+            Optional<Instant> nextDrillAt,
             Optional<ReadinessReport> restoreInPlace,
             boolean archiving,
             Optional<Long> archivedRevision,
@@ -289,9 +288,6 @@ public record BackupStatus(
     @JsonValue
     Report report() {
         return new Report(
-                newest.map(last ->
-                        "%s, revision %d (%s)"
-                                .formatted(ago(last.takenAt()), last.revision(), last.id())),
                 newest.map(Newest::id),
                 newest.map(Newest::takenAt),
                 newest.map(Newest::level),

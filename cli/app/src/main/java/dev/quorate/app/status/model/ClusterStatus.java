@@ -1,9 +1,14 @@
 package dev.quorate.app.status.model;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 import dev.quorate.Remedy;
+import dev.quorate.app.ResultJson.NullIfEmpty;
 import dev.quorate.backup.format.LineageId;
 import dev.quorate.manager.spec.ClusterSpec;
 import dev.quorate.manager.spec.value.EtcdVersion;
+
+import tools.jackson.databind.annotation.JsonSerialize;
 
 import java.time.Instant;
 import java.util.Comparator;
@@ -27,15 +32,15 @@ public record ClusterStatus(
         String name,
         String mode,
         boolean reachable,
-        String clusterId,
+        @JsonSerialize(using = NullIfEmpty.class) String clusterId,
         Optional<LineageId> lineage,
         Health health,
         List<Condition> conditions,
         List<Incident> incidents,
         QuorumStatus quorum,
-        Optional<String> leader,
+        @JsonProperty("leaderId") Optional<String> leader,
         Optional<Long> revision,
-        boolean confirmed,
+        @JsonProperty("membershipConfirmed") boolean confirmed,
         List<MemberStatus> members,
         Optional<Performance> performance,
         BackupTarget backup,
@@ -51,27 +56,31 @@ public record ClusterStatus(
     /// The address of the backup store, and whether new backups are encrypted.
     ///
     /// @param protection as of the last scan, such as `versioned, locked for 30 days`
-    public record BackupTarget(String store, boolean encrypted, String protection) {}
+    public record BackupTarget(
+            String store, boolean encrypted, @JsonProperty("storeProtection") String protection) {}
 
     /// The earliest expiry among the cluster's certificates in the state directory.
-    public record Certificates(Optional<String> earliestExpiry) {}
+    public record Certificates(Optional<Instant> earliestExpiry) {}
 
     /// An operation in progress, and the user and process that run it.
     public record RunningOperation(String command, String user, Instant since, long pid) {}
 
+    public String etcdVersion() {
+        return knownEtcdVersion().orElse("unknown");
+    }
+
     /// Returns the etcd version in the spec or, for an adopted cluster, those that its members
     /// report.
-    public String etcdVersion() {
+    Optional<String> knownEtcdVersion() {
         Optional<EtcdVersion> desired = spec().desiredVersion();
         if (desired.isPresent()) {
-            return desired.get().toString();
+            return desired.map(EtcdVersion::toString);
         }
         return members.stream()
                 .flatMap(member -> member.version().stream())
                 .distinct()
                 .sorted()
-                .reduce((one, other) -> one + "/" + other)
-                .orElse("unknown");
+                .reduce((one, other) -> one + "/" + other);
     }
 
     /// Returns whether an incident already says what the daemon has decided.

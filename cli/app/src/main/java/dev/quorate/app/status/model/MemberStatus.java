@@ -1,10 +1,12 @@
 package dev.quorate.app.status.model;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorText;
 import dev.quorate.Problem;
+import dev.quorate.app.ResultJson.NullIfEmpty;
 import dev.quorate.manager.observe.ClusterView;
 import dev.quorate.manager.observe.DataOwner;
 import dev.quorate.manager.observe.EndpointView;
@@ -12,6 +14,8 @@ import dev.quorate.manager.observe.HostView;
 import dev.quorate.manager.observe.MemberView;
 import dev.quorate.manager.observe.Membership;
 import dev.quorate.manager.observe.ProbeResult.Answered;
+
+import tools.jackson.databind.annotation.JsonSerialize;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -28,15 +32,15 @@ import java.util.Set;
 /// @param lag the number of Raft entries by which the member trails the most advanced voter
 public record MemberStatus(
         String name,
-        String id,
-        String host,
+        @JsonSerialize(using = NullIfEmpty.class) String id,
+        @JsonSerialize(using = NullIfEmpty.class) String host,
         Optional<String> role,
         State state,
         Optional<String> version,
         Optional<String> clientUrl,
         Optional<String> peerUrl,
-        Optional<Long> dbSize,
-        Optional<Long> dbSizeInUse,
+        @JsonProperty("dbSizeBytes") Optional<Long> dbSize,
+        @JsonProperty("dbSizeInUseBytes") Optional<Long> dbSizeInUse,
         @JsonUnwrapped Raft raft,
         List<String> alarms,
         Optional<Problem> problem,
@@ -58,7 +62,7 @@ public record MemberStatus(
         UNREACHABLE,
         UNSTARTED,
         STOPPED,
-        CRASHED,
+        DOWN,
         CORRUPT,
         LOST,
         UNKNOWN
@@ -198,7 +202,7 @@ public record MemberStatus(
                             .map(answer -> servingLocalReads(answer, hasQuorum))
                             .orElse(State.UNRESPONSIVE);
             case UNSTARTED -> State.UNSTARTED;
-            case CRASHED -> stopped ? State.STOPPED : State.CRASHED;
+            case CRASHED -> stopped ? State.STOPPED : State.DOWN;
             case CORRUPT -> State.CORRUPT;
             case LOST -> State.LOST;
             case UNKNOWN -> State.UNKNOWN;
@@ -277,7 +281,7 @@ public record MemberStatus(
                     case UNREACHABLE -> " is unreachable";
                     case UNSTARTED -> " has not been started";
                     case STOPPED -> " was stopped by an operator";
-                    case CRASHED -> " is down";
+                    case DOWN -> " is down";
                     case CORRUPT -> " has corrupt data";
                     case LOST -> " has lost its data";
                     case UNKNOWN -> " is in an unknown state";

@@ -72,7 +72,7 @@ final class MemberRemedies {
         if (member.late()) {
             return inspectCommand(facts.name(), facts.view(), member);
         }
-        if (member.state() == MemberStatus.State.CRASHED && facts.view().quorum().held()) {
+        if (member.state() == MemberStatus.State.DOWN && facts.view().quorum().held()) {
             return Subcommand.MEMBER_LOGS
                     .on(facts.name())
                     .with(member.label())

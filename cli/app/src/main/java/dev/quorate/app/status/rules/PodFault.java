@@ -264,7 +264,7 @@ record PodFault(ClusterView view, HostView host, PodView pod) {
             case EMPTIED, ROLLED_BACK, FOREIGN_DATA -> Optional.of(State.LOST);
             case CORRUPT -> Optional.of(State.CORRUPT);
             case STOPPED -> Optional.of(State.STOPPED);
-            case NOT_CREATED, PENDING, REMOVED, UNKNOWN -> Optional.of(State.CRASHED);
+            case NOT_CREATED, PENDING, REMOVED, UNKNOWN -> Optional.of(State.DOWN);
             case NONE, AHEAD, SEPARATE, SURPLUS, NODE_SILENT, LEARNER, NO_MEMBER, NEVER_SERVED ->
                     Optional.empty();
         };

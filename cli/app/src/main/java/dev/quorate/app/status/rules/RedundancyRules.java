@@ -178,14 +178,7 @@ final class RedundancyRules {
                     availability != Availability.QUORUM_LOST
                             && !MemberStatus.quorumMayBeHidden(facts.view());
             case LEARNING, UNKNOWN -> expectsOnlyReachableVoters(facts);
-            case PARTITIONED,
-                    UNRESPONSIVE,
-                    UNREACHABLE,
-                    UNSTARTED,
-                    STOPPED,
-                    CRASHED,
-                    CORRUPT,
-                    LOST ->
+            case PARTITIONED, UNRESPONSIVE, UNREACHABLE, UNSTARTED, STOPPED, DOWN, CORRUPT, LOST ->
                     true;
         };
     }

@@ -3,7 +3,6 @@ package dev.quorate.app.status.rules;
 import dev.quorate.Remedy;
 import dev.quorate.RemedyRenderer;
 import dev.quorate.Subcommand;
-import dev.quorate.Text;
 import dev.quorate.app.status.model.BackupStatus;
 import dev.quorate.app.status.model.ClusterFacts;
 import dev.quorate.app.status.model.ClusterStatus;
@@ -156,7 +155,7 @@ public final class StatusRules {
                 Obstacles.toRestore(facts, conditions)
                         .map(facts.backups()::withRestoreObstacle)
                         .orElse(facts.backups()),
-                new ClusterStatus.Certificates(expiry.map(Text::time)),
+                new ClusterStatus.Certificates(expiry),
                 facts.manager()
                         .operation()
                         .map(holder ->
