@@ -117,6 +117,10 @@ public final class DockerEngine implements AutoCloseable {
     public static void install(TestHost host) {
         host.succeed("systemctl mask docker.service docker.socket");
         host.installPackages("docker.io");
+        // Docker sets disable_ipv6 for each container if the kernel has IPv6.
+        host.succeed(
+                "mkdir -p /run/proc && mount -t proc proc /run/proc"
+                        + " && mount --bind /run/proc/sys/net /proc/sys/net && umount /run/proc");
         host.succeed(
                 "systemd-run --service-type=notify --property=Delegate=yes dockerd"
                         + " --iptables=false --ip-masq=false --ip-forward=false"
