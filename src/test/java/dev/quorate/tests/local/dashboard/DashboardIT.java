@@ -143,7 +143,7 @@ class DashboardIT {
         QUORATE.succeed("cluster", "pause", "shop", "--reason", "test", "--yes");
         try {
             cluster.process("local-3").kill();
-            member.getByText("crashed").waitFor();
+            member.getByText("down").waitFor();
             page.locator("#conditions", text("MemberUnhealthy")).waitFor();
         } finally {
             QUORATE.succeed("cluster", "resume", "shop", "--yes");

@@ -184,8 +184,7 @@ class ManagedMaintenanceIT {
                             .json()
                             .path("items")
                             .valueStream()
-                            .filter(each ->
-                                    each.path("state").asString().equalsIgnoreCase("interrupted"))
+                            .filter(each -> each.path("state").asString().equals("interrupted"))
                             .findFirst()
                             .orElseThrow()
                             .path("id")
