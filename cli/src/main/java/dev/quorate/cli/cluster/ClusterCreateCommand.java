@@ -13,6 +13,7 @@ import dev.quorate.app.backup.EscrowService;
 import dev.quorate.app.backup.RecoveryCommand;
 import dev.quorate.app.cluster.ChangeResult;
 import dev.quorate.app.cluster.ClusterCreator;
+import dev.quorate.app.cluster.DryRunResult;
 import dev.quorate.app.cluster.FirstBackup;
 import dev.quorate.app.host.HostTrust;
 import dev.quorate.app.host.ServerSpec;
@@ -343,7 +344,8 @@ public final class ClusterCreateCommand extends ChangeCommand {
         terminal.remark("an earlier run has created the cluster, but has not backed it up");
         if (change.dryRun) {
             terminal.print(
-                    new ChangeResult(null, name, List.of(), null, Duration.ZERO),
+                    new DryRunResult(
+                            Optional.empty(), name, List.of(), List.of(), "already created"),
                     output.format,
                     _ -> terminal.data("Would take the first backup. Nothing was changed."));
             return ExitCode.DONE;

@@ -15,25 +15,24 @@ import java.util.stream.Stream;
 /// The outcome of a change.
 ///
 /// @param operation the ID in the journal; null if the change is not journaled
-/// @param result null in a dry run
 public record ChangeResult(
         @Nullable String operation,
         String cluster,
         List<Step> steps,
-        @JsonProperty("message") @Nullable String result,
+        @JsonProperty("message") String result,
         @JsonProperty("seconds") Duration took) {
 
-    /// One step of the change. Its outcome and duration are null in a dry run.
+    /// One step of the change.
     ///
     /// @param problem why the step failed or was not verified
+    /// @param took null if the step was not timed
     public record Step(
             String step,
             String reason,
-            @Nullable Outcome outcome,
+            Outcome outcome,
             Optional<String> problem,
             @JsonProperty("seconds") @Nullable Duration took) {
-        public Step(
-                String step, String reason, @Nullable Outcome outcome, @Nullable Duration took) {
+        public Step(String step, String reason, Outcome outcome, @Nullable Duration took) {
             this(step, reason, outcome, Optional.empty(), took);
         }
     }

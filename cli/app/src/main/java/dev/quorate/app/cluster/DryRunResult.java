@@ -23,7 +23,9 @@ public record DryRunResult(
         String end) {
 
     /// A planned step and the quorum after it.
-    public record Step(String step, String reason, QuorumAfter quorum) {}
+    ///
+    /// @param quorum empty if the change does not involve the members
+    public record Step(String step, String reason, Optional<QuorumAfter> quorum) {}
 
     /// The voter counts after a step.
     public record QuorumAfter(int voters, int healthy, int required, int failureTolerance) {}
@@ -47,10 +49,9 @@ public record DryRunResult(
 
     private static Step step(Proceed proceed) {
         var after = proceed.after();
-        return new Step(
-                PlanPreview.summary(proceed.step()),
-                proceed.reason(),
+        var quorum =
                 new QuorumAfter(
-                        after.voters(), after.healthy(), after.required(), after.faultTolerance()));
+                        after.voters(), after.healthy(), after.required(), after.faultTolerance());
+        return new Step(PlanPreview.summary(proceed.step()), proceed.reason(), Optional.of(quorum));
     }
 }

@@ -48,13 +48,13 @@ public final class PauseService {
             String reason,
             UnaryOperator<Suspensions> update) {
         /// Returns the result of not applying the plan.
-        public ChangeResult dryRun() {
-            return new ChangeResult(
-                    null,
+        public DryRunResult dryRun() {
+            return new DryRunResult(
+                    Optional.empty(),
                     cluster.name(),
-                    List.of(new ChangeResult.Step(action, reason, null, null)),
-                    null,
-                    Duration.ZERO);
+                    List.of(),
+                    List.of(new DryRunResult.Step(action, reason, Optional.empty())),
+                    outcome);
         }
     }
 

@@ -22,6 +22,7 @@ import dev.quorate.manager.observe.ProbeResult.Answered;
 import dev.quorate.manager.plan.model.PlanStep.StartMember;
 import dev.quorate.manager.plan.model.Rejection;
 import dev.quorate.manager.replace.DataReplacement.Observation;
+import dev.quorate.manager.state.JournalEntry.Outcome;
 import dev.quorate.manager.state.LockManager.Role;
 import dev.quorate.restore.node.Nodes;
 import dev.quorate.restore.systemd.SystemdNode;
@@ -165,7 +166,10 @@ public final class QuorumStarter {
                 progress.done("Started %s on node %s".formatted(node.etcd(), node.name()));
                 steps.add(
                         new ChangeResult.Step(
-                                "start " + node.member().name(), "its data is intact", null, null));
+                                "start " + node.member().name(),
+                                "its data is intact",
+                                Outcome.DONE,
+                                null));
             }
             // A member answers only after it has loaded its database.
             var deadline =
