@@ -130,7 +130,7 @@ class CompatibilityIT {
             for (var i = 0; i < expected.size(); i++) {
                 assertContains(path + "/" + i, actual.path(i), expected.path(i));
             }
-        } else if (expected.isString() && path.matches(".*/(step|reason|result|message|command)")) {
+        } else if (expected.isString() && path.matches(".*/(step|reason|message|command)")) {
             assertThat(actual.isString()).as(path).isTrue();
         } else {
             assertThat(actual.toString()).as(path).isEqualTo(expected.toString());
