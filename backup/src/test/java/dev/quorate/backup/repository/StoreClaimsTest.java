@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.OperatorException;
 import dev.quorate.backup.catalog.RepositoryLayout;
 import dev.quorate.backup.format.SignedJson;
+import dev.quorate.backup.log.segment.StoredCluster;
 import dev.quorate.backup.store.ObjectSource;
 import dev.quorate.backup.store.PutCondition;
 import dev.quorate.certs.SigningKey;

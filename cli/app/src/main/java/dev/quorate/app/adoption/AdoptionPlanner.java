@@ -74,7 +74,7 @@ public final class AdoptionPlanner {
     public record Summary(
             String name,
             ClusterId clusterId,
-            String version,
+            @JsonProperty("etcdVersion") String version,
             int members,
             long revision,
             @JsonProperty("dbSizeBytes") long dbSize,

@@ -1,6 +1,7 @@
 package dev.quorate.app.cluster;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 
 import dev.quorate.ErrorCode;
@@ -118,7 +119,7 @@ public final class ClusterCreator {
     /// The steps of a creation, with the etcd version and the hosts of the members.
     public record DryRun(
             @JsonUnwrapped DryRunResult plan,
-            String version,
+            @JsonProperty("etcdVersion") String version,
             List<String> members,
             @JsonIgnore PlanPreview preview) {}
 
