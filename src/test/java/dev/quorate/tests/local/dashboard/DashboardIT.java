@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 
 /// Tests the dashboard and the API of a daemon whose cluster has had a mass deletion.
@@ -84,7 +85,7 @@ class DashboardIT {
             var page = chromium.browser().newPage();
             page.setDefaultTimeout(DEADLINE.toMillis());
             var stateRoot = "http://127.0.0.1:" + api.port() + "/";
-            assertThat(page.navigate(stateRoot).status()).isEqualTo(401);
+            assertThat(statusOf(page, stateRoot)).isEqualTo(401);
             page.close();
 
             page = chromium.browser().newPage();
@@ -94,7 +95,7 @@ class DashboardIT {
             page.navigate(link);
             assertThat(page.url()).isEqualTo(stateRoot);
             assertThat(page.evaluate("document.cookie")).isEqualTo("");
-            assertThat(chromium.browser().newPage().navigate(link).status())
+            assertThat(statusOf(chromium.browser().newPage(), link))
                     .as("the link in another browser")
                     .isEqualTo(401);
 
@@ -250,5 +251,9 @@ class DashboardIT {
         api.get("/clusters/{name}/activity?from=2999-01-01T00:00:00Z", 400);
         api.get("/clusters/{name}/restore-plan", 400);
         assertThat(api.send("/clusters/shop/values").body()).contains("NOT_FOUND");
+    }
+
+    private static int statusOf(Page page, String url) {
+        return Objects.requireNonNull(page.navigate(url)).status();
     }
 }
