@@ -109,11 +109,16 @@ class Cluster:
         for option, value in self.module.params["adopt"].items():
             if option not in ADOPT_OPTIONS and not option.startswith("s3-"):
                 self.refuse(f"quorate_adopt cannot have the option {option}", f"Use only {', '.join(ADOPT_OPTIONS)} and s3-*.")
+            if value is False:
+                self.refuse(
+                    f"quorate_adopt cannot turn off the option {option}, because an adoption keeps earlier settings",
+                    "Remove the option. To turn a setting off, use quorate_spec.",
+                )
             if value is True:
                 command.append(f"--{option}")
             elif isinstance(value, list):
                 command.append(f"--{option}={','.join(value)}")
-            elif value is not False:
+            else:
                 command.append(f"--{option}={value}")
         return command
 
@@ -163,14 +168,32 @@ class Cluster:
         command = ["cluster", verb, "--cluster=" + self.name, "--file=" + self.write_spec()]
         if verb == "apply":
             plan = self.quorate.plan(*command)
-            pending = [describe(change) for change in plan["changes"]] + [step["step"] for step in plan.get("steps", [])]
-            if not pending and self.kit():
+            if not plan["changes"] and self.kit():
+                if steps(plan):
+                    self.module.warn(f"{self.describe_drift(plan)}. {self.drift_remedy()}")
                 return False
-            self.output += pending
+            if steps(plan):
+                self.check_drift()
+            self.output += [describe(change) for change in plan["changes"]] + steps(plan)
         self.change(*command)
         # A new kit adds its recipients.
         self.write_spec()
         return True
+
+    def check_drift(self):
+        """Refuses steps that the playbook does not ask for.
+
+        "cluster apply" is an operator's decision, which starts stopped members and overrides a pause. A play may run unattended.
+        """
+        plan = self.quorate.plan("cluster", "apply", "--cluster=" + self.name)
+        if steps(plan):
+            self.refuse(self.describe_drift(plan), self.drift_remedy())
+
+    def describe_drift(self, plan):
+        return f'Cluster "{self.name}" differs from its stored spec, and the role never repairs it ({"; ".join(steps(plan))})'
+
+    def drift_remedy(self):
+        return f"Check these steps, and run on the host: quorate cluster apply -c {self.name}"
 
     def check_history(self, changed):
         """Fails while etcd is not the one in the backups, so that a second run cannot hide exit code 3."""
@@ -182,6 +205,10 @@ class Cluster:
         if any(condition["reason"] in OTHER_ETCD for condition in conditions):
             code, output, messages = self.quorate.run(*command)
             self.module.fail_json(msg=f"This etcd does not have the data in the backups:\n{output}{messages}", rc=code, changed=changed)
+
+
+def steps(plan):
+    return [step["step"] for step in plan.get("steps", [])]
 
 
 def describe(change):

@@ -71,6 +71,8 @@ class AnsibleRoleIT {
     private void refusesToConfirmOrTakeOver(String playbook, TestHost node) throws IOException {
         assertThat(play(playbook.replace("discover: true", "confirm: prod"), "").expect(2).out())
                 .contains("quorate_adopt cannot have the option confirm");
+        assertThat(play(playbook + "          repair: false\n", "").expect(2).out())
+                .contains("quorate_adopt cannot turn off the option repair");
 
         node.succeed("systemctl stop quorate; mv /var/lib/quorate /var/lib/lost");
         assertThat(play(playbook, "").expect(2).out()).contains("never takes over backups");
@@ -129,6 +131,7 @@ class AnsibleRoleIT {
 
             Files.delete(kit);
             String longer = playbook.replace("14d", "30d");
+            leavesAStoppedMemberAlone(playbook, longer, manager);
             assertThat(play(longer, "--check").expect(0).out()).contains("changed=1 ");
             assertThat(storedSpec(manager)).doesNotContain("30d");
             assertThat(play(longer, "").expect(0).out()).contains("changed=1 ");
@@ -138,6 +141,19 @@ class AnsibleRoleIT {
             assertThat(storedSpec(manager))
                     .contains("30d", saved.replaceFirst("(?s).*backup-recipient: (\\w+).*", "$1"));
         }
+    }
+
+    private void leavesAStoppedMemberAlone(String playbook, String changed, TestHost manager)
+            throws IOException {
+        String remedy = "quorate cluster apply -c prod";
+        manager.succeed(QUORATE + "member stop prod-2 -c prod --yes");
+
+        assertThat(play(playbook, "").expect(0).toString()).contains("changed=0 ", remedy);
+        assertThat(play(changed, "").expect(2).out()).contains("the role never repairs", remedy);
+
+        assertThat(manager.run(QUORATE + "member list -c prod").out())
+                .containsPattern("prod-2 .* stopped");
+        manager.succeed(QUORATE + "cluster apply -c prod --yes");
     }
 
     private static String storedSpec(TestHost manager) {
