@@ -253,12 +253,16 @@ public final class Escrow {
 
     /// Returns the sequence number of the newest escrow according to `escrow.json`, or 0. A cluster
     /// that is restored under its name keeps the signing key and starts a new sequence.
+    ///
+    /// @throws OperatorException if the key has signed a newer format
     public long newest(VerifyingKey key, Instant createdAt) throws IOException {
         try {
-            var json = SignedJson.read(store, layout.escrowSequence());
-            var position = json.as(Position.class);
+            Position position =
+                    SignedJson.readTrusted(store, layout.escrowSequence(), key)
+                            .requireSupported(Position.class, layout.escrowSequence().text())
+                            .as(Position.class);
             var order = position.createdAt().compareTo(createdAt);
-            if (!json.signatureStatus().isSignedBy(key) || order < 0) {
+            if (order < 0) {
                 return 0;
             }
             return order > 0 ? Long.MAX_VALUE : position.sequence();

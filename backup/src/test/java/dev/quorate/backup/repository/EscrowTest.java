@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.quorate.ErrorCode;
 import dev.quorate.OperatorException;
 import dev.quorate.Problem;
+import dev.quorate.backup.format.SignedJson;
 import dev.quorate.backup.store.BackupStore;
 import dev.quorate.backup.store.StoreSettings;
 import dev.quorate.certs.ClusterPki;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -93,6 +95,17 @@ class EscrowTest {
     @AfterEach
     void closeStore() {
         store.close();
+    }
+
+    @Test
+    void keepsTheEscrowOfANewerVersion() throws Exception {
+        Files.createDirectories(object.getParent());
+        Files.writeString(object, "newer");
+        Files.write(
+                object.resolveSibling("escrow.json"), SignedJson.write(Map.of("format", 2), key));
+
+        assertThat(update(stateRoot).toString()).contains("written by a newer Quorate version");
+        assertThat(object).hasContent("newer");
     }
 
     @Test
