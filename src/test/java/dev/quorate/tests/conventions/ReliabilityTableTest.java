@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,8 +47,7 @@ class ReliabilityTableTest {
         assertThat(missing).isEmpty();
     }
 
-    /// The most damaging known failures that can be tested on one machine. Upgrades, CA rotation,
-    /// SSH hosts and immutable stores are omitted because Quorate does not support them.
+    /// The most damaging known failures that can be tested on one machine.
     private static final List<String> MOST_DAMAGING =
             List.of(
                     "A-01", "A-02", "A-07", "A-10", "B-05", "B-07", "D-03", "G-01", "G-02", "G-03",
@@ -71,15 +71,20 @@ class ReliabilityTableTest {
 
     private TreeMap<String, List<String>> rows(String page) {
         var rows = new TreeMap<String, List<String>>();
-        ROW.matcher(Repository.read(repository.root().resolve(page)))
-                .results()
-                .forEach(row ->
-                        rows.put(
-                                row.group(1),
-                                NAME.matcher(row.group(3))
-                                        .results()
-                                        .map(name -> name.group(1) + "." + name.group(2))
-                                        .toList()));
+        for (String line : Repository.read(repository.root().resolve(page)).lines().toList()) {
+            Matcher row = ROW.matcher(line);
+            if (!row.matches()) {
+                assertThat(line).as("a row without one ID").doesNotMatch("\\|.*(Test|IT)\\.\\w+`.*");
+                continue;
+            }
+            assertThat(rows).as("earlier rows").doesNotContainKey(row.group(1));
+            rows.put(
+                    row.group(1),
+                    NAME.matcher(row.group(3))
+                            .results()
+                            .map(name -> name.group(1) + "." + name.group(2))
+                            .toList());
+        }
         return rows;
     }
 
