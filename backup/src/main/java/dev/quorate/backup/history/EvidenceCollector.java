@@ -250,7 +250,7 @@ public final class EvidenceCollector {
                         earlier(),
                         archived,
                         key.verifyingKey(),
-                        replacedHistory(file, comparisons));
+                        replacedHistories(file, comparisons, undecided));
         return new HistoryEvidence(
                 situation.lineage(),
                 lineages,
@@ -263,8 +263,10 @@ public final class EvidenceCollector {
                 Optional.of(sizes));
     }
 
-    /// Returns the history that `--latest` restores, if the snapshot may end up in another lineage.
-    private Optional<LostHistory> replacedHistory(SnapshotFile file, List<Comparison> comparisons)
+    /// Returns the history that `--latest` restores and those of the undecided branches, if the
+    /// snapshot may end up in another lineage.
+    private List<LostHistory> replacedHistories(
+            SnapshotFile file, List<Comparison> comparisons, List<Branch> undecided)
             throws IOException, InterruptedException {
         VerifyingKey trusted = key.verifyingKey();
         List<Backup> eligible =
@@ -275,16 +277,16 @@ public final class EvidenceCollector {
                         .toList();
         Optional<Manifest> latest = DataLossHeuristics.newest(eligible, trusted);
         if (!situation.ownerMayRestore()) {
-            return Optional.empty();
+            return List.of();
         }
         if (latest.isEmpty()) {
-            return historyElsewhere(file, comparisons);
+            return historyElsewhere(file, comparisons).stream().toList();
         }
         LineageId lineage = latest.get().lineage();
         if (lineage.equals(situation.lineage())
                 && !lineages.closed(lineage)
                 && comparisons.stream().noneMatch(Comparison::differs)) {
-            return Optional.empty();
+            return List.of();
         }
         // The snapshot's lineage may have been opened since the listing.
         var history =
@@ -293,15 +295,30 @@ public final class EvidenceCollector {
                         stored.isPresent() ? stored.get().log() : log.catalog(),
                         repository.lineages(trusted),
                         trusted);
-        long last = Math.max(latest.get().revision(), history.log().lastRevision(lineage));
-        return Optional.of(
-                new LostHistory(
-                        lineage,
-                        last,
-                        sharedPast(file, history, lineage),
-                        file.revision() >= last && hasPassedThrough(file, latest.get()),
-                        backups,
-                        history.lineages()));
+        var replaced = new ArrayList<LostHistory>();
+        replaced.add(historyUpTo(latest.get(), file, history));
+        for (LineageId branch : undecided.stream().map(Branch::lineage).distinct().toList()) {
+            List<Backup> ofBranch =
+                    eligible.stream().filter(backup -> backup.lineage().equals(branch)).toList();
+            Optional<Manifest> newest = DataLossHeuristics.newest(ofBranch, trusted);
+            if (newest.isPresent() && !branch.equals(lineage)) {
+                replaced.add(historyUpTo(newest.get(), file, history));
+            }
+        }
+        return replaced;
+    }
+
+    private LostHistory historyUpTo(Manifest newest, SnapshotFile file, StoredHistory history)
+            throws IOException, InterruptedException {
+        LineageId lineage = newest.lineage();
+        long last = Math.max(newest.revision(), history.log().lastRevision(lineage));
+        return new LostHistory(
+                lineage,
+                last,
+                sharedPast(file, history, lineage),
+                file.revision() >= last && hasPassedThrough(file, newest),
+                backups,
+                history.lineages());
     }
 
     /// Compares by the digest, and by HashKV, which needs no key and so works after a takeover.

@@ -103,21 +103,31 @@ public record HistoryEvidence(
     /// @param earlier the backups of all lineages
     /// @param archived the last archived revision of this manager's lineage, or 0
     /// @param trusted the key that must have signed an earlier backup
-    /// @param replaced present if the snapshot may take the place of another lineage
+    /// @param replaced the lineages whose place the snapshot may take, the latest first
     public record Sizes(
             DataLossHeuristics.SnapshotStats snapshot,
             List<Backup> earlier,
             long archived,
             VerifyingKey trusted,
-            Optional<LostHistory> replaced) {
+            List<LostHistory> replaced) {
 
         public Sizes {
             earlier = List.copyOf(earlier);
+            replaced = List.copyOf(replaced);
         }
 
+        /// During a fork, the history is lost only if the snapshot continues no branch.
         Optional<Suspicion> lostHistory(Continuity continuity) {
-            return replaced.flatMap(
-                    history -> history.suspicion(continuity, snapshot.revision(), trusted));
+            var suspicions = new ArrayList<Suspicion>();
+            for (LostHistory history : replaced) {
+                Optional<Suspicion> lost =
+                        history.suspicion(continuity, snapshot.revision(), trusted);
+                if (lost.isEmpty()) {
+                    return Optional.empty();
+                }
+                suspicions.add(lost.get());
+            }
+            return suspicions.stream().findFirst();
         }
 
         List<Backup> earlierIn(LineageId lineage) {

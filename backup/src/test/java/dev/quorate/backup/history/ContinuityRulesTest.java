@@ -184,11 +184,7 @@ class ContinuityRulesTest {
             sizes =
                     Optional.of(
                             new HistoryEvidence.Sizes(
-                                    stats,
-                                    List.of(backup),
-                                    0,
-                                    KEY.verifyingKey(),
-                                    Optional.empty()));
+                                    stats, List.of(backup), 0, KEY.verifyingKey(), List.of()));
             lineage = earlier.lineage();
             return this;
         }

@@ -19,9 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -43,6 +45,29 @@ class NewPodScenariosTest {
     @AfterEach
     void close() throws IOException {
         world.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void historyIsLostDuringAForkOnlyIfNoBranchIsContinued(boolean emptied) throws Exception {
+        production.writer = Writer.COMMAND;
+        production.protect();
+        Node clone = production.copy(0);
+        production.write(4);
+        production.protect();
+        clone.write(6);
+        clone.protect();
+        world.pass(Duration.ofHours(1));
+        clone.replacePod(10);
+        world.pass(Duration.ofHours(1));
+
+        if (emptied) {
+            production.etcd.data = world.emptyHistory();
+        }
+        production.replacePod(3);
+
+        assertThat(production.revision()).isLessThan(clone.revision());
+        assertThat(production.backUp().lostHistory()).isEqualTo(emptied);
     }
 
     /// A clone that is ahead contradicts the new pod's snapshot, as the time before a rollback
