@@ -14,8 +14,10 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -29,6 +31,7 @@ final class Invariants {
     private final World world;
     private final Set<Long> clusterIds = new HashSet<>();
     private final Set<LineageId> tampered = new HashSet<>();
+    private final Map<ObjectKey, SimulatedProcess> creators = new HashMap<>();
     private Optional<RecoveryWindow> before = Optional.empty();
 
     Invariants(World world) {
@@ -55,6 +58,9 @@ final class Invariants {
     /// @param was the previous object under this key
     void put(SimulatedProcess program, ObjectKey key, Optional<Bucket.Item> was) {
         checkHoldsLock(program, key, "puts");
+        if (was.isEmpty()) {
+            creators.put(key, program);
+        }
         var name = key.text().substring(key.text().lastIndexOf('/') + 1);
         var now = world.bucket().find(key).orElseThrow();
         if (was.filter(
@@ -147,7 +153,7 @@ final class Invariants {
     /// Checks an object that the manager is about to delete.
     void deleting(SimulatedProcess program, ObjectKey key) {
         checkHoldsLock(program, key, "deletes");
-        if (program.missedResponse()) {
+        if (program.missedResponse() && !isOwnUploadWithoutManifest(program, key)) {
             throw new Violation(
                     "no-delete-after-failed-read",
                     "%s deletes %s after a failed store request".formatted(program.name(), key));
@@ -173,6 +179,14 @@ final class Invariants {
                     }
                 });
         before = Optional.of(ledger.window());
+    }
+
+    /// A backup discards its upload if the snapshot belongs to another lineage. That needs no
+    /// knowledge of the store, so an archiver may do it after an earlier attempt has failed.
+    private boolean isOwnUploadWithoutManifest(SimulatedProcess program, ObjectKey key) {
+        return program.equals(creators.get(key))
+                && key.text().endsWith("/data.zst")
+                && owner(key).flatMap(site -> site.contents().backup(key)).isEmpty();
     }
 
     /// Checks that a deletion did not shrink the recovery window.
