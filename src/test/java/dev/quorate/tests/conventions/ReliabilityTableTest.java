@@ -74,7 +74,9 @@ class ReliabilityTableTest {
         for (String line : Repository.read(repository.root().resolve(page)).lines().toList()) {
             Matcher row = ROW.matcher(line);
             if (!row.matches()) {
-                assertThat(line).as("a row without one ID").doesNotMatch("\\|.*(Test|IT)\\.\\w+`.*");
+                assertThat(line)
+                        .as("a row without one ID")
+                        .doesNotMatch("\\|.*(Test|IT)\\.\\w+`.*");
                 continue;
             }
             assertThat(rows).as("earlier rows").doesNotContainKey(row.group(1));

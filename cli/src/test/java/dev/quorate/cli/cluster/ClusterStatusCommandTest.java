@@ -34,6 +34,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 
 /// Tests `cluster status` against stub members.
 class ClusterStatusCommandTest {
@@ -99,7 +100,7 @@ class ClusterStatusCommandTest {
         assertThat(text.out()).contains("\nStatus     " + verdict);
         assertThat(text.exit()).as(text.out()).isEqualTo(exitCode);
         assertThat(json.exit()).isEqualTo(exitCode);
-        assertThat(status.path("health").asString()).isEqualTo(verdict);
+        assertThat(status.path("health").asString()).isEqualTo(verdict.toLowerCase(Locale.ROOT));
         assertThat(
                         status.path("conditions")
                                 .valueStream()
@@ -164,7 +165,7 @@ class ClusterStatusCommandTest {
     @Test
     void silentMembersAreUnreachableAndNoReasonForAChange() throws IOException {
         disconnect(2);
-        var status = expectVerdict("degraded", 3, "MemberUnhealthy");
+        var status = expectVerdict("DEGRADED", 3, "MemberUnhealthy");
         assertThat(status.path("members").findValuesAsString("state"))
                 .containsExactly("healthy", "unreachable", "unreachable");
         assertThat(RemedyJson.text(status.path("next")).lines())
@@ -185,7 +186,7 @@ class ClusterStatusCommandTest {
                 process.onExit().join();
             }
         }
-        expectVerdict("critical", 4, "QuorumLost");
+        expectVerdict("CRITICAL", 4, "QuorumLost");
     }
 
     @Test
@@ -194,7 +195,7 @@ class ClusterStatusCommandTest {
             cluster.state().write(cluster.record().in(State.DESTROYING));
         }
 
-        var status = expectVerdict("degraded", 3, "LifecycleIncomplete");
+        var status = expectVerdict("DEGRADED", 3, "LifecycleIncomplete");
 
         assertThat(RemedyJson.text(status.path("next")))
                 .startsWith("quorate cluster destroy -c " + NAME);
@@ -202,7 +203,7 @@ class ClusterStatusCommandTest {
 
     @Test
     void jsonHasTheDocumentedFields() {
-        var status = expectVerdict("healthy", 0, "DaemonNotRunning");
+        var status = expectVerdict("HEALTHY", 0, "DaemonNotRunning");
 
         assertThat(status.propertyNames())
                 .containsExactly(
