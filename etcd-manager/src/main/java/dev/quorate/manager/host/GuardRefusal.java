@@ -80,7 +80,7 @@ public enum GuardRefusal {
             case DATA_NOT_PLACED ->
                     "cannot start %s: %s contains no restored data".formatted(member, dataDir);
             case HOST_NOT_WRITABLE ->
-                    "cannot start %s: cannot write next to %s".formatted(member, dataDir);
+                    "cannot start %s: cannot enter or write next to %s".formatted(member, dataDir);
             case BINARY_UNUSABLE ->
                     "cannot start %s: %s cannot be executed on this host"
                             .formatted(member, launch.binary());

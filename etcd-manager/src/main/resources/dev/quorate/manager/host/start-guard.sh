@@ -75,6 +75,10 @@ has_field member "\"$member\"" ||
 state=$(sed -n 's/^  "state": "\([A-Z]*\)",$/\1/p' "$record")
 
 has_log() {
+    # A directory that this user cannot enter hides the WAL, which is then not lost.
+    nearest=$data/member/wal
+    until [ -d "$nearest" ]; do nearest=$(dirname "$nearest"); done
+    [ -x "$nearest" ] || refuse 78 HOST_NOT_WRITABLE "the member's user cannot enter $nearest"
     set +f
     set -- "$data"/member/wal/*.wal
     set -f

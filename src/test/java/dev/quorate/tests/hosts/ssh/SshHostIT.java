@@ -469,6 +469,25 @@ chmod +x /usr/local/bin/stat
         assertThat(server.succeed("ls -A " + DATA)).isEmpty();
     }
 
+    /// Debian's package `etcd-server` sets this mode.
+    @Test
+    void directoryThatTheMemberCannotEnterIsNotLostData() throws Exception {
+        startNewMember();
+        ssh.stop(host(), TIMEOUT);
+        server.succeed("chmod 700 /var/lib/etcd");
+        try {
+            server.run("systemctl start quorate-etcd-prod");
+
+            Awaitility.await()
+                    .atMost(TIMEOUT)
+                    .untilAsserted(() ->
+                            assertThat(server.succeed("journalctl -u quorate-etcd-prod -n 20"))
+                                    .contains("the member's user cannot enter /var/lib/etcd"));
+        } finally {
+            server.succeed("chmod 755 /var/lib/etcd");
+        }
+    }
+
     @Test
     void reportsManualEditsAndUndoesThemAtTheNextStart() throws Exception {
         startNewMember();
